@@ -74,7 +74,7 @@ pub use crate::error::CliError;
 use raft_simulator::playground::HostKind;
 
 #[cfg(feature = "tui")]
-use self::screen::{open_configured_shelf, run_screen_or_prompt, show_saved_run};
+use self::screen::{open_configured_save_folders, run_screen_or_prompt, show_saved_run};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -152,7 +152,7 @@ fn print_warning(message: &str) {
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
 fn run_screen_or_prompt<M>(
-    _: raft_play_files::save::Shelf,
+    _: raft_play_files::save::SaveFolders,
     _: &ScreenArgs,
     _: start::RunStartSpec,
     _: bool,
@@ -161,10 +161,10 @@ fn run_screen_or_prompt<M>(
 }
 
 #[cfg(not(feature = "tui"))]
-fn open_configured_shelf(
+fn open_configured_save_folders(
     _: &raft_simulator::playground::MachineVtable,
     _: &ScreenArgs,
-) -> Result<raft_play_files::save::Shelf, CliError> {
+) -> Result<raft_play_files::save::SaveFolders, CliError> {
     Err(CliError::NoScreen)
 }
 

@@ -13,7 +13,7 @@ use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::start_labels::StartStateLabels;
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf, Template};
+use raft_play_files::save::{BYTES_MAX, Past, SaveFolders, SavedRun, Template};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
 use raft_play_files::teaching::slides::{
@@ -87,7 +87,7 @@ struct DocumentFindings {
 /// Checks the file that `args` names and prints the findings. With `--slides`, also exports slides.
 pub(super) fn run_check_command(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let save_limit_mib = BYTES_MAX >> 20;
-    let shelf = start::open_shelf(MachineVtable::key_value(), save_limit_mib);
+    let save_folders = start::open_save_folders(MachineVtable::key_value(), save_limit_mib);
     let start_args = StartArgs {
         file: args.file.as_deref(),
         open: args.open.clone(),
@@ -99,7 +99,7 @@ pub(super) fn run_check_command(args: &CheckArgs, out: &mut impl Write) -> Resul
     };
 
     // A file that can't start a run comes back with a suggestion of the subcommand that reads it.
-    let start = match RunStartSpec::from_args(&shelf, start_args)? {
+    let start = match RunStartSpec::from_args(&save_folders, start_args)? {
         Ok(start) => start,
         Err(suggestion) if suggestion.command == "experiment" && args.slides.is_none() => {
             let document = check_experiment(&suggestion.file, args, out)?;
@@ -114,16 +114,16 @@ pub(super) fn run_check_command(args: &CheckArgs, out: &mut impl Write) -> Resul
     };
 
     let documents = match start.subject.clone() {
-        _ if start.commands.is_some() => vec![check_script_file(&shelf, start, out)?],
+        _ if start.commands.is_some() => vec![check_script_file(&save_folders, start, out)?],
         RunSubject::Task(task) => {
             return grade::report_task_weaknesses(&task, args.open.student.as_deref(), out);
         }
-        RunSubject::Slides(name) => check_lecture(&shelf, &name, out)?,
+        RunSubject::Slides(name) => check_lecture(&save_folders, &name, out)?,
         RunSubject::Save(name) if start.is_subject_unmodified() => {
-            let run = shelf.load_run(&name)?;
-            vec![check_saved_scene(&shelf, &run, &name, false)?]
+            let run = save_folders.load_run(&name)?;
+            vec![check_saved_scene(&save_folders, &run, &name, false)?]
         }
-        _ => check_prepared_scenes(&shelf, start)?,
+        _ => check_prepared_scenes(&save_folders, start)?,
     };
 
     // Only mistakes prevent the export. A slide whose text is too long still gets its picture.
@@ -132,19 +132,22 @@ pub(super) fn run_check_command(args: &CheckArgs, out: &mut impl Write) -> Resul
         .flat_map(|document| &document.findings)
         .any(|finding| finding.is_mistake);
     if !has_mistake && let Some(export) = export {
-        export.write_files(shelf, out)?;
+        export.write_files(save_folders, out)?;
     }
 
     print_findings(&documents, out)
 }
 
 /// Prepares the clusters that `start` describes, and checks each one that comes from a save.
-fn check_prepared_scenes(shelf: &Shelf, mut start: RunStartSpec) -> Result<Vec<DocumentFindings>, CliError> {
+fn check_prepared_scenes(
+    save_folders: &SaveFolders,
+    mut start: RunStartSpec,
+) -> Result<Vec<DocumentFindings>, CliError> {
     let mut documents = Vec::new();
-    for PreparedCluster { source, name, .. } in start.prepare_clusters::<KeyValue>(shelf)? {
+    for PreparedCluster { source, name, .. } in start.prepare_clusters::<KeyValue>(save_folders)? {
         if let WorldSource::Save(save, labels) = source {
             let run = SavedRun::from(*save).with_labels(labels);
-            documents.push(check_saved_scene(shelf, &run, &name, false)?);
+            documents.push(check_saved_scene(save_folders, &run, &name, false)?);
         }
     }
     Ok(documents)
@@ -152,41 +155,45 @@ fn check_prepared_scenes(shelf: &Shelf, mut start: RunStartSpec) -> Result<Vec<D
 
 /// Returns the text of a scene file or of a built-in scene. The text is empty if it can't be read,
 /// because loading the scene reports that error.
-fn read_scene_text(shelf: &Shelf, name: &str) -> String {
-    match shelf.file_of(name) {
+fn read_scene_text(save_folders: &SaveFolders, name: &str) -> String {
+    match save_folders.file_of(name) {
         Some(path) => read_text(&path, BYTES_MAX).unwrap_or_default(),
         None => save::shipped_text(name).unwrap_or_default().to_owned(),
     }
 }
 
 /// Checks a lecture, which is either one Markdown file or a list of scenes.
-fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
-    if let Some(markdown) = raft_play_screen::store::markdown::text_of(shelf, name) {
+fn check_lecture(
+    save_folders: &SaveFolders,
+    name: &str,
+    out: &mut impl Write,
+) -> Result<Vec<DocumentFindings>, CliError> {
+    if let Some(markdown) = raft_play_screen::store::markdown::text_of(save_folders, name) {
         let markdown = markdown.map_err(CliError::Usage)?;
-        return Ok(vec![check_markdown_lecture(shelf, name, &markdown, out)?]);
+        return Ok(vec![check_markdown_lecture(save_folders, name, &markdown, out)?]);
     }
 
     let lecture = Lecture::named(name)?;
     let mut documents = vec![DocumentFindings {
         name: name.to_owned(),
-        findings: find_ambiguous_scene_files(shelf, &lecture),
+        findings: find_ambiguous_scene_files(save_folders, &lecture),
     }];
     for scene in &lecture.scenes {
         let scene_name = lecture.source_of(scene);
-        let run = shelf.load_run(&scene_name)?;
-        documents.push(check_saved_scene(shelf, &run, &scene_name, true)?);
+        let run = save_folders.load_run(&scene_name)?;
+        documents.push(check_saved_scene(save_folders, &run, &scene_name, true)?);
     }
     Ok(documents)
 }
 
 /// Checks a Markdown lecture. Prints the list of its slides if it has no mistakes.
 fn check_markdown_lecture(
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     name: &str,
     markdown: &str,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let lecture = raft_play_screen::store::markdown::read_file(shelf, name, markdown);
+    let lecture = raft_play_screen::store::markdown::read_file(save_folders, name, markdown);
     let has_mistake = lecture.mistakes().next().is_some();
     if !has_mistake {
         slides::print_slide_list(&lecture, out)?;
@@ -203,13 +210,13 @@ fn check_markdown_lecture(
 
 /// Checks that the steps of a scene play, and that its notes fit on the screen.
 fn check_saved_scene(
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     run: &SavedRun,
     name: &str,
     is_in_lecture: bool,
 ) -> Result<DocumentFindings, CliError> {
     // Findings take their line numbers from the text of the file.
-    let file_text = read_scene_text(shelf, name);
+    let file_text = read_scene_text(save_folders, name);
     let name = name.to_owned();
 
     // If the run has bookmarks, a lecture shows them instead of the notes.
@@ -286,11 +293,11 @@ fn collect_audience_texts(step: &SceneNote) -> Vec<&str> {
 /// Plays the script of `start` on its cluster, and returns the findings. `start` must have a
 /// script.
 fn check_script_file(
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     mut start: RunStartSpec,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let mut clusters = start.prepare_clusters::<KeyValue>(shelf)?;
+    let mut clusters = start.prepare_clusters::<KeyValue>(save_folders)?;
     let mut cluster = clusters.pop().expect("a start has a cluster");
     let ScriptCommands { path, mut form } = cluster.commands.take().expect("the start has commands");
     let name = path.display().to_string();
@@ -334,7 +341,7 @@ fn check_script_file(
             rehearse_script_for_findings(rehearsal, &script_file.orders)
         }
         ScriptForm::Plain(script) => {
-            raft_play_screen::store::markdown::with_compile_host(shelf, &name, |host| {
+            raft_play_screen::store::markdown::with_compile_host(save_folders, &name, |host| {
                 script.play(rehearsal, host)
             })
             .findings

@@ -24,8 +24,8 @@ use super::watch;
 use super::web;
 use super::{
     CliError, EXAMPLES, ScreenArgs, bench, check_history, drill, experiment, fuzz, golab, grade, lab,
-    open_configured_shelf, outputs, pages, possible, print_warning, quiz, replay, run, run_screen_or_prompt,
-    show_saved_run, without,
+    open_configured_save_folders, outputs, pages, possible, print_warning, quiz, replay, run,
+    run_screen_or_prompt, show_saved_run, without,
 };
 #[cfg(feature = "tui")]
 use super::{check, config, learn, notes};
@@ -168,7 +168,7 @@ impl CommandLine {
         &self,
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {
-        let save_store = open_configured_shelf(vtable, &self.screen)?;
+        let save_store = open_configured_save_folders(vtable, &self.screen)?;
         let start_args = self.screen.to_start_args(&self.file);
 
         match RunStartSpec::from_args(&save_store, start_args)? {

@@ -10,7 +10,7 @@ use std::path::Path;
 use clap::{Arg, Command};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver, parse_verb_and_arguments};
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::slides::lecture_names;
 use raft_play_syntax::nearest::nearest;
@@ -291,7 +291,7 @@ impl<'a> CommandLineDraft<'a> {
             .get_positionals()
             .flat_map(Arg::get_possible_values);
         Path::new(word).is_file()
-            || Shelf::here().file_of(word).is_some()
+            || SaveFolders::here().file_of(word).is_some()
             || built_in_names.any(|name| name.get_name() == word)
     }
 

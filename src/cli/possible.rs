@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{BYTES_MAX, Overwrite, Save, SavedRun, Shelf};
+use raft_play_files::save::{BYTES_MAX, Overwrite, Save, SaveFolders, SavedRun};
 use raft_play_files::teaching::possible::question::ParsedPossibilityQuestion;
 use raft_play_files::teaching::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_simulator::explain::phrases::format_count;
@@ -104,11 +104,11 @@ fn error_if_words_look_like_logs(words: &[String]) -> Option<CliError> {
 /// Answers the question in `args`, and prints the answer. With `--save`, also saves its proof.
 pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let save_limit_mib = BYTES_MAX >> 20;
-    let shelf = start::open_shelf(MachineVtable::key_value(), save_limit_mib);
+    let save_folders = start::open_save_folders(MachineVtable::key_value(), save_limit_mib);
     let save_name = args.save_name().unwrap_or_default();
     let cluster = match &args.logs {
         Some(logs) => PossibilityQueryCluster::Logs(logs.parse().map_err(CliError::Usage)?),
-        None => load_save_or_typed_logs(&shelf, &save_name)
+        None => load_save_or_typed_logs(&save_folders, &save_name)
             .map_err(|error| error_if_words_look_like_logs(&args.words).unwrap_or(error))?,
     };
 
@@ -181,7 +181,7 @@ pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) ->
     }
 
     if let Some(path) = &args.save {
-        save_proof_run(&answer, question, labels, path, &shelf)?;
+        save_proof_run(&answer, question, labels, path, &save_folders)?;
     }
     if !parsed.is_understood {
         return Ok(ExitCode::from(EXIT_INVALID_QUESTION));
@@ -227,7 +227,7 @@ fn save_proof_run(
     question: Question,
     labels: LogTableLabels,
     path: &Path,
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
 ) -> Result<(), CliError> {
     let Some(save) = answer.to_scene(question, &labels.display_names()) else {
         super::print_warning(&format!(
@@ -243,7 +243,7 @@ fn save_proof_run(
     } else {
         Some(labels)
     };
-    shelf.write_run(
+    save_folders.write_run(
         path,
         &SavedRun::from(save).with_labels(custom_labels),
         Overwrite::Replace,

@@ -20,7 +20,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::notation::typed_time::RunStretch;
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{Overwrite, Shelf};
+use raft_play_files::save::{Overwrite, SaveFolders};
 use raft_play_files::teaching::possible;
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
@@ -149,16 +149,16 @@ pub(super) fn run_headless<M: Inspect + Default>(
         ));
     }
 
-    let shelf = start::open_shelf(vtable, args.save_limit);
-    let mut start = RunStartSpec::from_args(&shelf, collect_start_args(args))??;
-    start.move_do_lines_into_script(&shelf)?;
+    let save_folders = start::open_save_folders(vtable, args.save_limit);
+    let mut start = RunStartSpec::from_args(&save_folders, collect_start_args(args))??;
+    start.move_do_lines_into_script(&save_folders)?;
 
     #[cfg(feature = "tui")]
     if let start::RunSubject::Recording(path) = &start.subject {
         return recorded::print_recording(path, args, out);
     }
 
-    let clusters = start.prepare_clusters::<M>(&shelf)?;
+    let clusters = start.prepare_clusters::<M>(&save_folders)?;
     for remark in &start.remarks {
         writeln!(stderr, "warning: {remark}")?;
     }
@@ -180,8 +180,8 @@ pub(super) fn run_headless<M: Inspect + Default>(
         } else {
             &without_output_files(args)
         };
-        let plan = RunPlan::new::<M>(cluster, &shelf, args, stderr)?;
-        let outcome = run_cluster::<M>(plan, &shelf, args, out, stderr)?;
+        let plan = RunPlan::new::<M>(cluster, &save_folders, args, stderr)?;
+        let outcome = run_cluster::<M>(plan, &save_folders, args, out, stderr)?;
         total.has_failed |= outcome.has_failed;
         total.violated.extend(outcome.violated);
     }
@@ -203,12 +203,12 @@ struct RunOutcome {
 /// Starts one cluster, plays its commands, and writes the output files that `args` asks for.
 fn run_cluster<M: Inspect + Default>(
     plan: RunPlan,
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     args: &RunArgs,
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
-    let vtable = shelf.machine_vtable();
+    let vtable = save_folders.machine_vtable();
     let stretch = clip_stretch_to_run(args, plan.timeline.end)?;
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
@@ -297,7 +297,7 @@ fn run_cluster<M: Inspect + Default>(
             &mut world,
             scene,
             (postponed, past, cluster.joined_commands),
-            (path, shelf),
+            (path, save_folders),
         )?;
     }
     if is_start_impossible && !world.violations().is_empty() {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use clap::Args;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::recording;
-use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
+use raft_play_files::save::{BYTES_MAX, SaveFolders, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::app::line_runner::run_startup_lines;
@@ -90,7 +90,7 @@ pub(super) fn show_real_cluster(
 
     let recording_end = world.known_until();
     let files = ObservedFiles {
-        store: start::open_shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
+        store: start::open_save_folders(MachineVtable::key_value(), BYTES_MAX >> 20),
         farewell,
     };
     let mut app = new_observer_app(world, files, start_options);
@@ -129,7 +129,7 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
 
 /// Opens `start` on the full screen or at the prompt, and runs until the user quits.
 pub(super) fn run_screen_or_prompt<M: Inspect + Default>(
-    shelf: Shelf,
+    save_folders: SaveFolders,
     args: &ScreenArgs,
     start: start::RunStartSpec,
     is_prompt: bool,
@@ -151,14 +151,14 @@ pub(super) fn run_screen_or_prompt<M: Inspect + Default>(
 
     let configured_nodes = config::load_config(args.config.as_deref())?.nodes;
     let file_warnings = start.file_warnings.clone();
-    let mut plan = ScreenStartupPlan::new::<M>(start, &shelf, args, configured_nodes)?;
+    let mut plan = ScreenStartupPlan::new::<M>(start, &save_folders, args, configured_nodes)?;
     plan.is_prompt = is_prompt;
     if !is_prompt {
         // These warnings were printed to standard error, but the full screen covers them.
         plan.remarks.extend(file_warnings);
     }
 
-    let mut result = run_app::<M>(shelf, args, plan, replayed.as_ref());
+    let mut result = run_app::<M>(save_folders, args, plan, replayed.as_ref());
     if let Err(CliError::Screen(ScreenError::NoTerminal { headless, .. })) = &mut result {
         headless.push_str("\nOr add --repl to your command, for a prompt that also works through pipes");
     }
@@ -166,13 +166,13 @@ pub(super) fn run_screen_or_prompt<M: Inspect + Default>(
 }
 
 /// Returns the store for saves, with the size limit from `--save-limit` or the configuration.
-pub(super) fn open_configured_shelf(
+pub(super) fn open_configured_save_folders(
     vtable: &'static MachineVtable,
     args: &ScreenArgs,
-) -> Result<Shelf, CliError> {
+) -> Result<SaveFolders, CliError> {
     let config = config::load_config(args.config.as_deref())?;
     let limit_mib = args.save_limit.unwrap_or(config.save_limit_mib());
-    Ok(start::open_shelf(vtable, limit_mib))
+    Ok(start::open_save_folders(vtable, limit_mib))
 }
 
 /// Shows the log of another implementation, up to its first violation.
@@ -203,13 +203,13 @@ fn run_key_value_app(
     opening: Opening,
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
-    let shelf = open_configured_shelf(MachineVtable::key_value(), args)?;
-    run_app::<KeyValue>(shelf, args, opening.into(), replayed)
+    let save_folders = open_configured_save_folders(MachineVtable::key_value(), args)?;
+    run_app::<KeyValue>(save_folders, args, opening.into(), replayed)
 }
 
 /// Builds the app from `plan`, and runs the full screen or the prompt until the user quits.
 fn run_app<M: Inspect + Default>(
-    shelf: Shelf,
+    save_folders: SaveFolders,
     args: &ScreenArgs,
     mut plan: ScreenStartupPlan,
     replayed: Option<&ReplayedCluster>,
@@ -218,7 +218,7 @@ fn run_app<M: Inspect + Default>(
     let screen_options = ScreenOptions {
         mouse: choose_mouse_mode(args.no_mouse, &config),
         log: args.log_file.clone(),
-        headless: suggest_headless_command(args, &plan, &shelf),
+        headless: suggest_headless_command(args, &plan, &save_folders),
     };
     let mut start_options = build_start_options(args, &config)?;
     let is_paused_by_user = start_options.is_paused;
@@ -228,25 +228,25 @@ fn run_app<M: Inspect + Default>(
         && let Some(missing) = terminal::missing()
     {
         // A wrong name or file is the first thing to correct, so that error takes precedence.
-        validate_opening::<M>(shelf, args, plan.opening, start_options)?;
+        validate_opening::<M>(save_folders, args, plan.opening, start_options)?;
         return Err(no_terminal_error(missing, screen_options.headless));
     }
 
     // This must precede the rehearsal and the app, which start the servers' threads.
     let prompt_history = if plan.is_prompt {
-        prepare_line_editor(&shelf)
+        prepare_line_editor(&save_folders)
     } else {
         None
     };
-    let rehearsed = plan.rehearse_script::<M>(&shelf, args)?;
+    let rehearsed = plan.rehearse_script::<M>(&save_folders, args)?;
     let opens_lecture = matches!(plan.opening, Opening::Lecture(..));
     let slide = plan.slide_to_jump_to()?;
     keymap::install(config.keys);
 
     // Declared before `app`, so that the folder is deleted after the servers' files are closed.
     let temp_dir = args.data_dir.is_none().then(tempfile::tempdir);
-    let files = build_simulated_files(args, shelf.clone(), replayed);
-    let slots: Arc<dyn Slots> = Arc::new(shelf);
+    let files = build_simulated_files(args, save_folders.clone(), replayed);
+    let slots: Arc<dyn Slots> = Arc::new(save_folders);
     let mut app =
         App::<NarratedWorld<M>>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
             .map_err(convert_open_error)?;
@@ -374,33 +374,33 @@ fn schedule_fast_forward<W: Playable>(app: &mut App<W>, until: VirtualTime) {
 ///
 /// Must be called before the servers start their threads, so that only the line editor's thread
 /// gets the signal.
-fn prepare_line_editor(shelf: &Shelf) -> Option<PathBuf> {
+fn prepare_line_editor(save_folders: &SaveFolders) -> Option<PathBuf> {
     raft_play_system::terminal::set_resize_signal_accepted(false);
 
-    let history_path = shelf.automatic("prompt-history")?;
+    let history_path = save_folders.automatic("prompt-history")?;
     Some(history_path.with_extension("txt"))
 }
 
 /// Returns an error if `opening` has a wrong name or file. Writes nothing, and starts no program.
 fn validate_opening<M: Inspect + Default>(
-    shelf: Shelf,
+    save_folders: SaveFolders,
     args: &ScreenArgs,
     opening: Opening,
     start_options: Start,
 ) -> Result<(), CliError> {
-    let shelf = match opening {
+    let save_folders = match opening {
         // These name no file.
         Opening::New(..) | Opening::Course(None) | Opening::Quiz(..) => return Ok(()),
-        Opening::Name(_) => shelf,
+        Opening::Name(_) => save_folders,
         // All others get a store without the user's data folder.
         _ => {
             let current_dir = std::env::current_dir().unwrap_or_default();
-            Shelf::new(current_dir, None).with_machine_vtable(shelf.machine_vtable())
+            SaveFolders::new(current_dir, None).with_machine_vtable(save_folders.machine_vtable())
         }
     };
 
     // Open it in an app that is dropped at once.
-    let files = build_simulated_files(args, shelf, None);
+    let files = build_simulated_files(args, save_folders, None);
     App::<NarratedWorld<M>>::showing(opening, files, None, None, start_options)
         .map_err(convert_open_error)?;
     Ok(())
@@ -409,16 +409,16 @@ fn validate_opening<M: Inspect + Default>(
 /// Returns the files of a screen on which nothing is open yet. Its servers follow `replayed` or `--program`.
 fn build_simulated_files(
     args: &ScreenArgs,
-    shelf: Shelf,
+    save_folders: SaveFolders,
     replayed: Option<&ReplayedCluster>,
-) -> SimulatedFiles<Shelf> {
+) -> SimulatedFiles<SaveFolders> {
     SimulatedFiles {
         student: args.student.clone(),
         programs: match replayed {
             Some(replayed) => Some(Arc::clone(&replayed.source)),
             None => programs_with_time_travel(&args.programs).into_source(),
         },
-        ..SimulatedFiles::blank(shelf, HostKind::Threads)
+        ..SimulatedFiles::blank(save_folders, HostKind::Threads)
     }
 }
 
@@ -459,9 +459,13 @@ fn choose_mouse_mode(no_mouse: bool, config: &ScreenConfig) -> Mouse {
 }
 
 /// Returns the closest command that needs no screen, e.g. `raft-play run --seed 42 --for 10s`.
-fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: &Shelf) -> String {
+fn suggest_headless_command(
+    args: &ScreenArgs,
+    plan: &ScreenStartupPlan,
+    save_folders: &SaveFolders,
+) -> String {
     let program_options = programs_with_time_travel(&args.programs).options();
-    let executable = &shelf.machine_vtable().program;
+    let executable = &save_folders.machine_vtable().program;
     if let Some(run_options) = &plan.run_options {
         return format!("{executable} run {run_options}{program_options} --for 10s");
     }
@@ -472,7 +476,7 @@ fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: 
             return format!("raft-play grade {} SOLUTION.ron", quote_for_shell(task.name()));
         }
         Opening::Name(name) | Opening::Lecture(name, _)
-            if raft_play_screen::store::markdown::text_of(shelf, name).is_some() =>
+            if raft_play_screen::store::markdown::text_of(save_folders, name).is_some() =>
         {
             return format!("raft-play check {}", quote_for_shell(name));
         }

@@ -19,7 +19,7 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::homework::{Solution, TaskText};
 use raft_play_files::teaching::slides::{
@@ -36,7 +36,7 @@ use self::subject::{
 };
 pub(super) use self::subject::{RunSubject, SuggestedCommand};
 pub(super) use self::world::{
-    SceneTexts, StartedCluster, WorldSource, open_shelf, save_cluster, start_cluster,
+    SceneTexts, StartedCluster, WorldSource, open_save_folders, save_cluster, start_cluster,
 };
 use crate::error::CliError;
 
@@ -83,10 +83,10 @@ impl RunStartSpec {
     ///
     /// Returns `Ok(Err(suggestion))` if a file belongs to another command, e.g. an experiment.
     pub(super) fn from_args(
-        shelf: &Shelf,
+        save_folders: &SaveFolders,
         args: StartArgs<'_>,
     ) -> Result<Result<Self, SuggestedCommand>, CliError> {
-        let inputs = match read_inputs(shelf, &args)? {
+        let inputs = match read_inputs(save_folders, &args)? {
             Ok(inputs) => inputs,
             Err(suggestion) => return Ok(Err(suggestion)),
         };
@@ -121,7 +121,7 @@ impl RunStartSpec {
             if inputs.is_solution || (has_task && kind::is_ron(&script.text)) {
                 start.apply_solution(script, &mut subjects)?;
             } else {
-                start.apply_script(script.parse(shelf)?, &mut subjects)?;
+                start.apply_script(script.parse(save_folders)?, &mut subjects)?;
             }
         }
         if inputs.is_script_opened_as_file && subjects.is_empty() && start.seed.is_none() {
@@ -133,9 +133,9 @@ impl RunStartSpec {
         }
 
         start.set_only_subject(subjects)?;
-        start.check_option_conflicts(shelf, args.has_programs)?;
+        start.check_option_conflicts(save_folders, args.has_programs)?;
         if start.commands.is_some() {
-            start.move_do_lines_into_script(shelf)?;
+            start.move_do_lines_into_script(save_folders)?;
         }
         Ok(Ok(start))
     }
@@ -158,7 +158,7 @@ impl RunStartSpec {
     /// Puts the lines of `--do` before those of the script. Without a script, they become one.
     ///
     /// Only a plain script can be extended in this way.
-    pub(super) fn move_do_lines_into_script(&mut self, save_store: &Shelf) -> Result<(), CliError> {
+    pub(super) fn move_do_lines_into_script(&mut self, save_store: &SaveFolders) -> Result<(), CliError> {
         if self.do_lines.is_empty() {
             return Ok(());
         }
@@ -335,7 +335,7 @@ impl RunStartSpec {
     }
 
     /// Rejects options that make no sense for the subject or for the state machine.
-    fn check_option_conflicts(&self, save_store: &Shelf, has_programs: bool) -> Result<(), CliError> {
+    fn check_option_conflicts(&self, save_store: &SaveFolders, has_programs: bool) -> Result<(), CliError> {
         let supports_custom_machine = match self.subject {
             RunSubject::New | RunSubject::Save(_) | RunSubject::Loaded(_) | RunSubject::Recording(_) => true,
             RunSubject::Logs(_)
@@ -409,7 +409,7 @@ struct StartInputs {
 ///
 /// Returns `Ok(Err(suggestion))` if a file belongs to another command.
 fn read_inputs(
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     args: &StartArgs<'_>,
 ) -> Result<Result<StartInputs, SuggestedCommand>, CliError> {
     let mut inputs = StartInputs {
@@ -420,7 +420,7 @@ fn read_inputs(
         file_warnings: Vec::new(),
     };
     if let Some(name) = &args.open.lecture
-        && let Some(warning) = warning_about_lecture(shelf, name)
+        && let Some(warning) = warning_about_lecture(save_folders, name)
     {
         inputs.file_warnings.push(warning);
     }
@@ -428,16 +428,16 @@ fn read_inputs(
     // `FILE` and `--load` accept any kind of file, so its content decides what it means.
     let file_names = [args.file, args.open.load.as_deref()];
     for name in file_names.into_iter().flatten() {
-        let mut resolved = resolve_file_argument(shelf, name)?;
+        let mut resolved = resolve_file_argument(save_folders, name)?;
         if args.prefers_logs
             && let ResolvedFileArgument::Script(script) = &resolved
-            && kind::is_logs_with_commands(shelf, name, &script.text)
+            && kind::is_logs_with_commands(save_folders, name, &script.text)
         {
             let state = script.text.parse().map_err(CliError::Usage)?;
             resolved = ResolvedFileArgument::Subject(RunSubject::Logs(state));
         }
 
-        if let Some(warning) = warning_about_ambiguous_name(shelf, name, &resolved) {
+        if let Some(warning) = warning_about_ambiguous_name(save_folders, name, &resolved) {
             inputs.file_warnings.push(warning);
         }
         inputs.is_solution |= matches!(resolved, ResolvedFileArgument::Solution(_));

@@ -57,8 +57,8 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
         if let Some(path) = &args.save {
             let scene = story.scene().map_err(CliError::Usage)?;
             let save_limit_mib = BYTES_MAX >> 20;
-            let shelf = start::open_shelf(MachineVtable::key_value(), save_limit_mib);
-            shelf.write_run(path, &scene, Overwrite::Replace)?;
+            let save_folders = start::open_save_folders(MachineVtable::key_value(), save_limit_mib);
+            save_folders.write_run(path, &scene, Overwrite::Replace)?;
         }
 
         let rule = story.rule;

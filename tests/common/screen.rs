@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_play::playground::HostKind;
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::speed::Speed;
@@ -39,11 +39,12 @@ impl Learner {
 
     /// Starts the screen as the program does, paused.
     fn showing(folder: &Path, opening: Opening) -> Self {
-        let shelf = Shelf::new(folder, Some(folder.join("raft-play/last.ron"))).with_own_speaker_notes_file();
-        let history = Arc::new(shelf.clone());
+        let save_folders =
+            SaveFolders::new(folder, Some(folder.join("raft-play/last.ron"))).with_own_speaker_notes_file();
+        let history = Arc::new(save_folders.clone());
         let files = SimulatedFiles {
             student: Some("student-1".to_owned()),
-            ..SimulatedFiles::blank(shelf, HostKind::Inline)
+            ..SimulatedFiles::blank(save_folders, HostKind::Inline)
         };
         let start = Start {
             is_paused: true,

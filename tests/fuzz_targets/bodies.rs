@@ -13,7 +13,7 @@ use raft_play::types::{ClusterId, Entries, Entry, Incarnation, NodeId, Term, Vir
 use raft_play_files::lesson::SceneNote;
 use raft_play_files::save;
 use raft_play_files::save::script::Script;
-use raft_play_files::save::{Save, Shelf};
+use raft_play_files::save::{Save, SaveFolders};
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::input::keymap;
@@ -258,7 +258,7 @@ pub fn text_on_screen(data: &[u8]) {
     let run = save::parse(&save, "text").expect("the field accepts any text");
 
     // Nothing is saved, so the folder stays as it is.
-    let files = SimulatedFiles::blank(Shelf::new(".", None), HostKind::Inline);
+    let files = SimulatedFiles::blank(SaveFolders::new(".", None), HostKind::Inline);
     let opening = Opening::Run(Box::new(run.into()));
     let mut app = App::<NarratedWorld<KeyValue>>::showing(opening, files, None, None, Start::default())
         .expect("parsing has tried it");

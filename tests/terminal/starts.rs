@@ -127,7 +127,7 @@ fn prepared() -> tempfile::TempDir {
         0
     );
 
-    let past = raft_play_files::save::Shelf::new(folder.path(), None)
+    let past = raft_play_files::save::SaveFolders::new(folder.path(), None)
         .load_run("past")
         .unwrap();
     std::fs::write(folder.path().join("code.txt"), past.code().unwrap()).unwrap();
@@ -136,7 +136,7 @@ fn prepared() -> tempfile::TempDir {
 
 /// Returns the settings of `end.ron`, and its next second. That ends with the hash of the whole run.
 fn future(folder: &Path) -> String {
-    let save = raft_play_files::save::Shelf::new(folder, None)
+    let save = raft_play_files::save::SaveFolders::new(folder, None)
         .load("end")
         .unwrap();
     let ran = shell(folder, "run end.ron --for 1s");

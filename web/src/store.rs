@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use raft_play_files::digest::digest;
 use raft_play_files::save::overview::description_of;
-use raft_play_files::save::{self, DocumentError, Overwrite, SaveError, SavedRun, Shelf, UNFINISHED};
+use raft_play_files::save::{self, DocumentError, Overwrite, SaveError, SaveFolders, SavedRun, UNFINISHED};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
@@ -341,9 +341,9 @@ impl Slots for BrowserHistorySlots {
     }
 }
 
-/// Returns a shelf with only the built-in saves, because a page has no folders.
-pub fn built_in_saves() -> Shelf {
-    Shelf::new("", None)
+/// Returns folders that have only the built-in saves, because a page has no disk.
+pub fn built_in_saves() -> SaveFolders {
+    SaveFolders::new("", None)
 }
 
 /// True for the names that are reserved for automatic saves, e.g. `last`.

@@ -52,6 +52,7 @@ pub mod edit;
 mod error;
 pub mod export;
 mod fingerprint;
+pub mod folders;
 mod format;
 mod from_file;
 pub mod joined;
@@ -70,7 +71,6 @@ pub mod revision;
 mod scenes;
 pub mod script;
 pub mod share;
-pub mod shelf;
 pub mod start;
 pub mod start_labels;
 mod template;
@@ -88,6 +88,10 @@ use serde::de::DeserializeOwned;
 pub use self::document::DocumentError;
 pub use self::error::{SaveError, SyntaxError};
 pub use self::fingerprint::Fingerprint;
+pub use self::folders::{
+    Listed, Origin, Overwrite, SCENES, SaveFolders, UNFINISHED, last_path, shipped, shipped_names,
+    shipped_text, write, write_text,
+};
 use self::format::{PastFile, SaveFile};
 use self::locate::{SaveProblemLocation, find_line_and_column};
 use self::numbers::reject_oversized_numbers;
@@ -96,10 +100,6 @@ use self::parse_file::{parse_save_file, parse_save_header};
 pub use self::past::{Past, SavedRun};
 use self::scalar::neutralised;
 use self::script::Script;
-pub use self::shelf::{
-    Listed, Origin, Overwrite, SCENES, Shelf, UNFINISHED, last_path, shipped, shipped_names, shipped_text,
-    write, write_text,
-};
 pub use self::template::Template;
 pub use self::text::TextError;
 use self::validate::validate_and_build_save;

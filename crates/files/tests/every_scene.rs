@@ -32,10 +32,10 @@ fn run_without_commands(scene: &Save) -> World<KeyValue> {
 #[test]
 fn listing_the_scenes_fits_into_the_stack_of_windows() {
     let folder = tempfile::tempdir().unwrap();
-    let shelf = save::Shelf::new(folder.path(), None);
+    let save_folders = save::SaveFolders::new(folder.path(), None);
 
     let thread = std::thread::Builder::new().stack_size(768 << 10);
-    let listed = thread.spawn(move || shelf.list()).unwrap().join().unwrap();
+    let listed = thread.spawn(move || save_folders.list()).unwrap().join().unwrap();
 
     assert_eq!(listed.len(), save::shipped_names().count());
     assert!(listed.iter().all(|scene| scene.title.is_ok()), "{listed:?}");

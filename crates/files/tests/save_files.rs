@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::save::{self, Origin, Overwrite, Save, SaveError, Shelf};
+use raft_play_files::save::{self, Origin, Overwrite, Save, SaveError, SaveFolders};
 use raft_simulator::playground::{Command, Settings, TimedCommand};
 use tempfile::TempDir;
 
@@ -31,20 +31,20 @@ fn sorted_file_names(folder: &Path) -> Vec<String> {
     names
 }
 
-fn load_title(shelf: &Shelf, name: &str) -> Option<String> {
-    shelf.load(name).unwrap().title
+fn load_title(save_folders: &SaveFolders, name: &str) -> Option<String> {
+    save_folders.load(name).unwrap().title
 }
 
 /// A save store in a temporary folder.
-struct TempShelf {
+struct TempFolders {
     folder: TempDir,
-    shelf: Shelf,
+    save_folders: SaveFolders,
 }
 
-fn new_temp_shelf() -> TempShelf {
+fn new_temp_save_folders() -> TempFolders {
     let folder = TempDir::new().unwrap();
-    let shelf = Shelf::new(folder.path(), Some(folder.path().join("state/deep/last.ron")));
-    TempShelf { folder, shelf }
+    let save_folders = SaveFolders::new(folder.path(), Some(folder.path().join("state/deep/last.ron")));
+    TempFolders { folder, save_folders }
 }
 
 #[test]
@@ -512,23 +512,26 @@ fn replaces_control_characters_in_title_and_notes() {
 
 #[test]
 fn plain_name_resolves_to_the_saves_folder_if_it_exists() {
-    let TempShelf { folder, shelf } = new_temp_shelf();
+    let TempFolders { folder, save_folders } = new_temp_save_folders();
     let in_folder = |rest: &str| folder.path().join(rest);
-    assert_eq!(shelf.target("before").unwrap(), in_folder("before.ron"));
+    assert_eq!(save_folders.target("before").unwrap(), in_folder("before.ron"));
     fs::create_dir(in_folder("saves")).unwrap();
-    assert_eq!(shelf.target("before").unwrap(), in_folder("saves/before.ron"));
     assert_eq!(
-        shelf.target("before.ron").unwrap(),
+        save_folders.target("before").unwrap(),
+        in_folder("saves/before.ron")
+    );
+    assert_eq!(
+        save_folders.target("before.ron").unwrap(),
         in_folder("before.ron"),
         "with an extension it is a path"
     );
     assert_eq!(
-        shelf.target("there/before").unwrap(),
+        save_folders.target("there/before").unwrap(),
         in_folder("there/before.ron")
     );
     let absolute_path = std::path::absolute("/abs/before.save").unwrap();
     assert_eq!(
-        shelf.target(absolute_path.to_str().unwrap()).unwrap(),
+        save_folders.target(absolute_path.to_str().unwrap()).unwrap(),
         absolute_path
     );
     for wrong in [
@@ -543,45 +546,45 @@ fn plain_name_resolves_to_the_saves_folder_if_it_exists() {
         &"x".repeat(65),
     ] {
         assert!(
-            matches!(shelf.target(wrong), Err(SaveError::Name { .. })),
+            matches!(save_folders.target(wrong), Err(SaveError::Name { .. })),
             "{wrong}"
         );
     }
-    assert!(matches!(shelf.target("last"), Err(SaveError::Reserved)));
+    assert!(matches!(save_folders.target("last"), Err(SaveError::Reserved)));
 }
 
 #[test]
 fn saves_are_loaded_and_listed_by_name() {
-    let TempShelf { folder, shelf } = new_temp_shelf();
-    let path = shelf.target("mine").unwrap();
+    let TempFolders { folder, save_folders } = new_temp_save_folders();
+    let path = save_folders.target("mine").unwrap();
     let written = save::write(&path, &new_save_with_title("Mine"), Overwrite::Ask).unwrap();
     assert!(written.is_absolute());
     for name in ["mine", "mine.ron", written.to_str().unwrap()] {
-        assert_eq!(load_title(&shelf, name).as_deref(), Some("Mine"), "{name}");
+        assert_eq!(load_title(&save_folders, name).as_deref(), Some("Mine"), "{name}");
     }
-    assert_eq!(load_title(&shelf, "figure-7").as_deref(), Some("Figure 7"));
+    assert_eq!(load_title(&save_folders, "figure-7").as_deref(), Some("Figure 7"));
     save::write(
-        &shelf.target("figure-7").unwrap(),
+        &save_folders.target("figure-7").unwrap(),
         &new_save_with_title("Own"),
         Overwrite::Ask,
     )
     .unwrap();
     assert_eq!(
-        load_title(&shelf, "figure-7").as_deref(),
+        load_title(&save_folders, "figure-7").as_deref(),
         Some("Own"),
         "a file comes before a shipped save"
     );
-    assert!(matches!(shelf.load("last"), Err(SaveError::NoLast)));
-    shelf
+    assert!(matches!(save_folders.load("last"), Err(SaveError::NoLast)));
+    save_folders
         .write_automatic("last", &new_save_with_title("Last").into())
         .unwrap();
-    shelf
+    save_folders
         .write_automatic("last", &new_save_with_title("Last of all").into())
         .unwrap();
-    assert_eq!(load_title(&shelf, "last").as_deref(), Some("Last of all"));
+    assert_eq!(load_title(&save_folders, "last").as_deref(), Some("Last of all"));
     fs::write(folder.path().join("script.ron"), "(commands: [])").unwrap();
     fs::write(folder.path().join("broken.ron"), "(nodes").unwrap();
-    let listed = shelf.list();
+    let listed = save_folders.list();
     let names: Vec<&str> = listed.iter().map(|save| save.name.as_str()).collect();
     let scenes: Vec<&str> = save::shipped_names().collect();
     let expected = [&["last"], &scenes[..], &["broken", "mine"]].concat();
@@ -596,8 +599,8 @@ fn saves_are_loaded_and_listed_by_name() {
 
 #[test]
 fn error_for_an_unknown_name_lists_the_scenes() {
-    let TempShelf { shelf, .. } = new_temp_shelf();
-    let error = shelf.load("figure7").unwrap_err().to_string();
+    let TempFolders { save_folders, .. } = new_temp_save_folders();
+    let error = save_folders.load("figure7").unwrap_err().to_string();
     let scenes = save::shipped_names().collect::<Vec<_>>().join(", ");
     assert_eq!(
         error,
@@ -606,25 +609,28 @@ fn error_for_an_unknown_name_lists_the_scenes() {
         )
     );
     assert!(
-        !shelf
+        !save_folders
             .load("zebra")
             .unwrap_err()
             .to_string()
             .contains("Did you mean")
     );
-    assert!(matches!(shelf.load("nowhere/x.ron"), Err(SaveError::Text { .. })));
+    assert!(matches!(
+        save_folders.load("nowhere/x.ron"),
+        Err(SaveError::Text { .. })
+    ));
 }
 
 #[test]
 fn overwriting_needs_confirmation_and_leaves_no_temporary_file() {
-    let TempShelf { folder, shelf } = new_temp_shelf();
-    let path = shelf.target("mine").unwrap();
+    let TempFolders { folder, save_folders } = new_temp_save_folders();
+    let path = save_folders.target("mine").unwrap();
     save::write(&path, &new_save_with_title("First"), Overwrite::Ask).unwrap();
     let again = save::write(&path, &new_save_with_title("Second"), Overwrite::Ask);
     assert!(matches!(again, Err(SaveError::Exists { .. })), "{again:?}");
-    assert_eq!(load_title(&shelf, "mine").as_deref(), Some("First"));
+    assert_eq!(load_title(&save_folders, "mine").as_deref(), Some("First"));
     save::write(&path, &new_save_with_title("Second"), Overwrite::Replace).unwrap();
-    assert_eq!(load_title(&shelf, "mine").as_deref(), Some("Second"));
+    assert_eq!(load_title(&save_folders, "mine").as_deref(), Some("Second"));
     assert_eq!(
         sorted_file_names(folder.path()),
         ["mine.ron"],
@@ -635,7 +641,7 @@ fn overwriting_needs_confirmation_and_leaves_no_temporary_file() {
 #[cfg(unix)]
 #[test]
 fn a_symbolic_link_is_replaced_and_not_followed() {
-    let TempShelf { folder, shelf } = new_temp_shelf();
+    let TempFolders { folder, save_folders } = new_temp_save_folders();
     let target = folder.path().join("precious");
     let link = folder.path().join("link.ron");
     fs::write(&target, "precious").unwrap();
@@ -644,12 +650,12 @@ fn a_symbolic_link_is_replaced_and_not_followed() {
     assert!(matches!(asked, Err(SaveError::Exists { .. })));
     save::write(&link, &new_save_with_title("New"), Overwrite::Replace).unwrap();
     assert_eq!(fs::read_to_string(&target).unwrap(), "precious");
-    assert_eq!(load_title(&shelf, "link").as_deref(), Some("New"));
+    assert_eq!(load_title(&save_folders, "link").as_deref(), Some("New"));
 }
 
 #[test]
 fn failed_write_leaves_existing_files_intact() {
-    let TempShelf { folder, .. } = new_temp_shelf();
+    let TempFolders { folder, .. } = new_temp_save_folders();
     let taken = folder.path().join("taken.ron");
     fs::create_dir(&taken).unwrap();
     fs::write(taken.join("inside"), "kept").unwrap();
@@ -665,10 +671,13 @@ fn failed_write_leaves_existing_files_intact() {
 #[cfg(target_os = "linux")]
 #[test]
 fn rejects_folders_binary_files_and_oversized_files() {
-    let TempShelf { folder, shelf } = new_temp_shelf();
-    assert!(matches!(shelf.load("/dev/zero"), Err(SaveError::TooLarge { .. })));
+    let TempFolders { folder, save_folders } = new_temp_save_folders();
     assert!(matches!(
-        shelf.load(folder.path().to_str().unwrap()),
+        save_folders.load("/dev/zero"),
+        Err(SaveError::TooLarge { .. })
+    ));
+    assert!(matches!(
+        save_folders.load(folder.path().to_str().unwrap()),
         Err(SaveError::Text {
             source: save::TextError::Folder,
             ..
@@ -679,11 +688,14 @@ fn rejects_folders_binary_files_and_oversized_files() {
         .unwrap()
         .set_len(save::BYTES_MAX + 1)
         .unwrap();
-    assert!(matches!(shelf.load("large"), Err(SaveError::TooLarge { .. })));
+    assert!(matches!(
+        save_folders.load("large"),
+        Err(SaveError::TooLarge { .. })
+    ));
     let binary = folder.path().join("binary.ron");
     fs::write(&binary, b"(nodes: \0)").unwrap();
     assert!(matches!(
-        shelf.load("binary"),
+        save_folders.load("binary"),
         Err(SaveError::Text {
             source: save::TextError::NotText { line: 1 },
             ..
@@ -693,11 +705,11 @@ fn rejects_folders_binary_files_and_oversized_files() {
 
 #[test]
 fn a_newer_save_is_refused_and_left_as_it_is() {
-    let TempShelf { folder, shelf } = new_temp_shelf();
+    let TempFolders { folder, save_folders } = new_temp_save_folders();
     let path = folder.path().join("newer.ron");
     let text = "(version: 7, nodes: {1: \"of another kind\"}, sparkles: true)";
     fs::write(&path, text).unwrap();
-    let error = shelf.load("newer").unwrap_err();
+    let error = save_folders.load("newer").unwrap_err();
     assert!(matches!(error, SaveError::Version { found: 7, .. }), "{error}");
     assert_eq!(fs::read_to_string(&path).unwrap(), text);
 }

@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, SessionId, VirtualTime};
-use raft_play_files::save::{Origin, Save, Shelf, shipped_names};
+use raft_play_files::save::{Origin, Save, SaveFolders, shipped_names};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{ClusterView, Command, Condition, HostKind, NodeView, RoleView, World};
 
 use crate::{restore_world, run_for_millis};
 
 /// Returns a store that only contains the built-in saves.
-fn shelf_of_shipped_saves() -> Shelf {
-    Shelf::new("/nonexistent", None)
+fn save_folders_of_shipped_saves() -> SaveFolders {
+    SaveFolders::new("/nonexistent", None)
 }
 
 fn open_shipped_save(name: &str) -> World<KeyValue> {
-    let Save { image, .. } = shelf_of_shipped_saves()
+    let Save { image, .. } = save_folders_of_shipped_saves()
         .load(name)
         .expect("it comes with the program");
     restore_world(image)
@@ -64,7 +64,7 @@ fn propose(world: &mut World<KeyValue>, to: u64, command: &str) {
 
 #[test]
 fn each_shipped_save_has_a_title_and_short_notes() {
-    let listed = shelf_of_shipped_saves().list();
+    let listed = save_folders_of_shipped_saves().list();
     let names: Vec<&str> = listed.iter().map(|save| save.name.as_str()).collect();
     assert_eq!(names, shipped_names().collect::<Vec<_>>());
     for save in listed {
@@ -72,7 +72,7 @@ fn each_shipped_save_has_a_title_and_short_notes() {
         let name = &save.name;
         assert!(save.title.unwrap().is_some(), "{name} needs a `title`");
 
-        let Save { notes, image, .. } = shelf_of_shipped_saves().load(name).unwrap();
+        let Save { notes, image, .. } = save_folders_of_shipped_saves().load(name).unwrap();
         assert!((2..=7).contains(&notes.len()), "{name} needs 2 to 7 notes");
         let texts = notes
             .iter()

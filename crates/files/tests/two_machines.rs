@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::{self, Origin, Overwrite, Past, SavedRun, Shelf};
+use raft_play_files::save::{self, Origin, Overwrite, Past, SaveFolders, SavedRun};
 use raft_server::machine::{Machine, Typed};
 use raft_simulator::playground::{HostKind, MachineVtable, World};
 use serde::{Deserialize, Serialize};
@@ -36,8 +36,8 @@ fn new_run() -> SavedRun {
 }
 
 /// Returns two save stores in the same folder: one for `Sum`, and one for the key-value store.
-fn new_shelves(folder: &Path) -> (Shelf, Shelf) {
-    let key_value = Shelf::new(folder, Some(folder.join("state/last.ron")));
+fn new_shelves(folder: &Path) -> (SaveFolders, SaveFolders) {
+    let key_value = SaveFolders::new(folder, Some(folder.join("state/last.ron")));
     (key_value.clone().with_machine_vtable(*SUM), key_value)
 }
 
@@ -90,12 +90,17 @@ fn state_machines_have_separate_automatic_saves_and_lists() {
             .is_custom_machine()
     );
 
-    let has_scenes = |shelf: &Shelf| shelf.list().iter().any(|save| save.origin == Origin::Shipped);
+    let has_scenes = |save_folders: &SaveFolders| {
+        save_folders
+            .list()
+            .iter()
+            .any(|save| save.origin == Origin::Shipped)
+    };
     assert_eq!((has_scenes(&custom), has_scenes(&key_value)), (false, true));
 }
 
 #[test]
-fn a_shelf_writes_no_run_that_it_could_not_read() {
+fn no_run_is_written_that_could_not_be_read() {
     let folder = tempfile::tempdir().unwrap();
     let (custom, key_value) = new_shelves(folder.path());
     let path = folder.path().join("run.ron");

@@ -11,7 +11,7 @@ use std::process::Command as Process;
 use std::time::{Duration, Instant};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
@@ -91,7 +91,7 @@ fn measure_lecture_opening() {
         std::fs::write(&path, lecture).expect("it can be written");
 
         let time_opening = |_| {
-            let files = SimulatedFiles::blank(Shelf::new(folder.path(), None), HostKind::Threads);
+            let files = SimulatedFiles::blank(SaveFolders::new(folder.path(), None), HostKind::Threads);
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
@@ -238,7 +238,7 @@ fn read_resident_memory() -> Option<u64> {
 
 fn start_app() -> App<Playground> {
     // The benchmark saves nothing, so the folder stays as it is.
-    let files = SimulatedFiles::blank(Shelf::new(".", None), HostKind::Threads);
+    let files = SimulatedFiles::blank(SaveFolders::new(".", None), HostKind::Threads);
     let start = Start {
         speed: Some(NORMAL_SPEED),
         ..Start::default()

@@ -14,7 +14,7 @@ use std::fs;
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::save::{Overwrite, SavedRun, Shelf};
+use raft_play_files::save::{Overwrite, SaveFolders, SavedRun};
 use raft_play_files::teaching::slides::CompiledLecture;
 use raft_play_files::teaching::without::Counterexample;
 use raft_play_screen::app::{AppRequest, NextTurn};
@@ -51,7 +51,11 @@ impl SlideState {
 fn compile_markdown(text: &str) -> CompiledLecture {
     let folder = tempfile::tempdir().unwrap();
     let name = folder.path().join("test.md");
-    read_file(&Shelf::new(folder.path(), None), name.to_str().unwrap(), text)
+    read_file(
+        &SaveFolders::new(folder.path(), None),
+        name.to_str().unwrap(),
+        text,
+    )
 }
 
 /// Writes `text` to `test.md` in `folder`, and presents that file from its first slide.
@@ -352,8 +356,8 @@ fn a_saved_counterexample_has_the_slides_of_its_rule_until_it_is_edited() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("vote.ron");
     let save = |scene: &SavedRun| {
-        let shelf = Shelf::new(folder.path(), None);
-        shelf.write_run(&path, scene, Overwrite::Replace).unwrap();
+        let save_folders = SaveFolders::new(folder.path(), None);
+        save_folders.write_run(&path, scene, Overwrite::Replace).unwrap();
     };
 
     let mut scene = Counterexample::of(Rule::OneVotePerTerm).scene().unwrap();

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
+use raft_play_files::save::{Overwrite, SaveError, SaveFolders, write_text};
 use raft_play_files::teaching::slides::{
     ClusterVisibility, CompiledLecture, LECTURE_BYTES_MAX, SlideAddress,
 };
@@ -129,7 +129,7 @@ impl<'a> SlideExport<'a> {
     }
 
     /// Renders the slides, writes the files, and tells the user about them.
-    pub(super) fn write_files(self, save_store: Shelf, out: &mut impl Write) -> Result<(), CliError> {
+    pub(super) fn write_files(self, save_store: SaveFolders, out: &mut impl Write) -> Result<(), CliError> {
         let Self {
             opening,
             folder,

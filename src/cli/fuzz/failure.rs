@@ -335,7 +335,7 @@ impl FuzzFailureFiles {
         };
 
         let save_limit_mib = save::BYTES_MAX >> 20;
-        let save_store = start::open_shelf(self.machine_vtable, save_limit_mib);
+        let save_store = start::open_save_folders(self.machine_vtable, save_limit_mib);
         start::save_cluster(
             &mut world,
             scene,

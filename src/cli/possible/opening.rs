@@ -2,7 +2,7 @@
 
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::Code;
-use raft_play_files::save::{SavedRun, Shelf, shipped};
+use raft_play_files::save::{SaveFolders, SavedRun, shipped};
 use raft_play_files::teaching::lookup::{find_ambiguous_save_warning, is_included_lecture_or_task};
 use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::lecture_names;
@@ -20,16 +20,20 @@ pub(super) enum PossibilityQueryCluster {
 
 /// Opens a save, a scene, a share code or a file with typed logs.
 pub(super) fn load_save_or_typed_logs(
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     name: &str,
 ) -> Result<PossibilityQueryCluster, CliError> {
-    let load_save = |name: &str| Ok(PossibilityQueryCluster::Saved(Box::new(shelf.load_run(name)?)));
+    let load_save = |name: &str| {
+        Ok(PossibilityQueryCluster::Saved(Box::new(
+            save_folders.load_run(name)?,
+        )))
+    };
 
     // Questions are never about lectures or tasks. So if a save has the name of a built-in one, the
     // user means the save.
-    let has_file = shelf.file_of(name).is_some();
-    if has_file && is_included_lecture_or_task(shelf, name) {
-        if let Some(warning) = find_ambiguous_save_warning(shelf, name) {
+    let has_file = save_folders.file_of(name).is_some();
+    if has_file && is_included_lecture_or_task(save_folders, name) {
+        if let Some(warning) = find_ambiguous_save_warning(save_folders, name) {
             print_warning(&warning);
         }
         return load_save(name);
@@ -41,7 +45,7 @@ pub(super) fn load_save_or_typed_logs(
         prefers_logs: true,
         ..StartArgs::default()
     };
-    let start = RunStartSpec::from_args(shelf, start_args)??;
+    let start = RunStartSpec::from_args(save_folders, start_args)??;
     if !start.is_subject_unmodified() {
         return Err(unplayed_run_error(name));
     }

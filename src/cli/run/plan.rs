@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::ScriptStatusRequest;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
@@ -53,7 +53,7 @@ impl RunPlan {
     /// Plans the run of `cluster`, and prints the warnings about its script.
     pub(super) fn new<M: Inspect + Default>(
         mut cluster: PreparedCluster,
-        shelf: &Shelf,
+        save_folders: &SaveFolders,
         args: &RunArgs,
         stderr: &mut impl Write,
     ) -> Result<Self, CliError> {
@@ -76,7 +76,7 @@ impl RunPlan {
         };
         let timeline = RunTimeline::take_from_cluster::<M>(
             &mut cluster,
-            shelf,
+            save_folders,
             new_programs(rehearsal_time_travel).into_source().as_deref(),
             args,
             stderr,
@@ -95,7 +95,7 @@ impl RunTimeline {
     /// Takes the script out of `cluster`, schedules its commands, and decides when the run ends.
     fn take_from_cluster<M: Inspect + Default>(
         cluster: &mut PreparedCluster,
-        shelf: &Shelf,
+        save_folders: &SaveFolders,
         rehearsal_programs: Option<&dyn ProgramSource>,
         args: &RunArgs,
         stderr: &mut impl Write,
@@ -124,7 +124,8 @@ impl RunTimeline {
         } else {
             Some(duration_end)
         };
-        let schedule = cluster.take_script_and_build_schedule::<M>(shelf, rehearsal_programs, time_limit)?;
+        let schedule =
+            cluster.take_script_and_build_schedule::<M>(save_folders, rehearsal_programs, time_limit)?;
         for remark in &schedule.remarks {
             writeln!(stderr, "warning: {remark}")?;
         }

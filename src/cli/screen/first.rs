@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::save::script::Script;
-use raft_play_files::save::{SavedRun, Shelf};
+use raft_play_files::save::{SaveFolders, SavedRun};
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
 use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::{SlideAddress, find_included_lesson_text};
@@ -68,7 +68,7 @@ impl ScreenStartupPlan {
     /// `configured_nodes` is the number of servers in the user's configuration.
     pub(super) fn new<M: Inspect + Default>(
         mut start: RunStartSpec,
-        shelf: &Shelf,
+        save_folders: &SaveFolders,
         args: &ScreenArgs,
         configured_nodes: Option<u64>,
     ) -> Result<Self, CliError> {
@@ -90,7 +90,7 @@ impl ScreenStartupPlan {
 
         let data_folder = args.data_dir.clone().map(ClusterDataFolder::from);
         let Some(opening) = opening_for_unmodified_subject(&start, args) else {
-            return Self::with_prepared_cluster::<M>(start, shelf, data_folder);
+            return Self::with_prepared_cluster::<M>(start, save_folders, data_folder);
         };
         Ok(Self {
             data_folder,
@@ -103,7 +103,7 @@ impl ScreenStartupPlan {
     /// Prepares the cluster of `start` as `run` would, and returns a plan that opens that cluster.
     fn with_prepared_cluster<M: Inspect + Default>(
         mut start: RunStartSpec,
-        shelf: &Shelf,
+        save_folders: &SaveFolders,
         mut data_folder: Option<ClusterDataFolder>,
     ) -> Result<Self, CliError> {
         // Read these first, because preparing the cluster changes `start`.
@@ -114,7 +114,7 @@ impl ScreenStartupPlan {
         };
 
         let cluster = start
-            .prepare_clusters::<M>(shelf)?
+            .prepare_clusters::<M>(save_folders)?
             .pop()
             .expect("a start has a cluster");
         let opening = match &cluster.source {
@@ -127,7 +127,7 @@ impl ScreenStartupPlan {
             }
             WorldSource::Save(save, labels) => {
                 let run = SavedRun::new((**save).clone(), cluster.past.clone());
-                let run = run.with_machine_vtable(shelf.machine_vtable());
+                let run = run.with_machine_vtable(save_folders.machine_vtable());
                 Opening::Run(Box::new(run.with_labels(labels.clone())))
             }
         };
@@ -182,7 +182,7 @@ impl ScreenStartupPlan {
     /// Finds the exact moment of each command of the script. Returns `None` if there is no script.
     pub(super) fn rehearse_script<M: Inspect + Default>(
         &mut self,
-        save_store: &Shelf,
+        save_store: &SaveFolders,
         args: &ScreenArgs,
     ) -> Result<Option<RehearsedScript>, CliError> {
         let Some(mut cluster) = self.scripted_cluster.take() else {

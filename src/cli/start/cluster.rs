@@ -10,7 +10,7 @@ use raft_play_files::save;
 use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, ShareError, Shared};
-use raft_play_files::save::{Past, SCENES, Save, SavedRun, Shelf, share};
+use raft_play_files::save::{Past, SCENES, Save, SaveFolders, SavedRun, share};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
 use raft_play_files::teaching::possible::State;
@@ -61,7 +61,7 @@ impl RunStartSpec {
     /// The last cluster gets the data folder, and the script is moved out of `self` into it.
     pub(crate) fn prepare_clusters<M: Inspect + Default>(
         &mut self,
-        save_store: &Shelf,
+        save_store: &SaveFolders,
     ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = match self.subject.clone() {
             RunSubject::New => {
@@ -98,7 +98,7 @@ impl RunStartSpec {
     /// Prepares the clusters of a lecture, and adds its warnings about file names to `remarks`.
     fn prepare_lecture_clusters(
         &mut self,
-        save_store: &Shelf,
+        save_store: &SaveFolders,
         name: &str,
     ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = Vec::new();
@@ -475,7 +475,7 @@ impl PreparedCluster {
     /// Takes the script out of the cluster, and finds the exact moment of each command.
     pub(crate) fn take_script_and_build_schedule<M: Inspect + Default>(
         &mut self,
-        save_store: &Shelf,
+        save_store: &SaveFolders,
         programs: Option<&dyn ProgramSource>,
         time_limit: Option<VirtualTime>,
     ) -> Result<RunSchedule, CliError> {

@@ -1,7 +1,7 @@
 //! Detects the kind of a file from its content.
 
 use raft_play_files::language::typed_logs::{has_clashing_names, has_numbered_rows};
-use raft_play_files::save::{Shelf, place_of};
+use raft_play_files::save::{SaveFolders, place_of};
 use raft_play_files::teaching::possible::typed::is_text_of_typed_logs;
 use raft_play_files::teaching::slides::{ParsedCommandScript, is_lesson};
 use raft_play_syntax::skip_blank;
@@ -60,7 +60,7 @@ const IDENTIFYING_FIELDS: [(&str, FileKind); 16] = [
 
 impl FileKind {
     /// Detects the kind of the file `name` from its `text`.
-    pub(super) fn detect(shelf: &Shelf, name: &str, text: &str) -> Self {
+    pub(super) fn detect(save_folders: &SaveFolders, name: &str, text: &str) -> Self {
         if is_lesson(name, text) {
             return Self::Markdown;
         }
@@ -77,7 +77,7 @@ impl FileKind {
         }
 
         // A script can have a link in a comment, which does not make it a share code.
-        let is_script = || has_plain_command(shelf, name, text);
+        let is_script = || has_plain_command(save_folders, name, text);
         let has_code_outside_comments = text.lines().map(strip_comment).any(contains_share_code);
 
         if has_code_outside_comments || (contains_share_code(text) && !is_script()) {
@@ -111,8 +111,8 @@ impl FileKind {
 
 /// Returns true if a line of `text` is a command, such as `crash 2`. Always false in a build
 /// without the screen, which can't parse commands.
-pub(super) fn has_plain_command(shelf: &Shelf, name: &str, text: &str) -> bool {
-    with_compile_host(shelf, name, |host| {
+pub(super) fn has_plain_command(save_folders: &SaveFolders, name: &str, text: &str) -> bool {
+    with_compile_host(save_folders, name, |host| {
         ParsedCommandScript::has_non_view_command(text, host)
     })
     .unwrap_or(false)
@@ -120,7 +120,7 @@ pub(super) fn has_plain_command(shelf: &Shelf, name: &str, text: &str) -> bool {
 
 /// Returns true if a script is more likely typed logs with commands, such as `1:x=3 2:y=1 / 1:x=3`.
 /// It counts as a script only because a line with `=` in its first word is a write.
-pub(super) fn is_logs_with_commands(shelf: &Shelf, name: &str, text: &str) -> bool {
+pub(super) fn is_logs_with_commands(save_folders: &SaveFolders, name: &str, text: &str) -> bool {
     let (writes, other_lines): (Vec<&str>, Vec<&str>) = text
         .lines()
         .map(|line| strip_comment(line).trim())
@@ -133,7 +133,7 @@ pub(super) fn is_logs_with_commands(shelf: &Shelf, name: &str, text: &str) -> bo
     // The script `a=1`, `b=2` is also the logs of two servers called `a` and `b`.
     let is_ordinary_write = |line: &&str| line.starts_with(char::is_alphabetic) && !line.contains([' ', '/']);
     !writes.iter().all(is_ordinary_write)
-        && !has_plain_command(shelf, name, &other_lines.join("\n"))
+        && !has_plain_command(save_folders, name, &other_lines.join("\n"))
         && is_text_of_typed_logs(text)
 }
 

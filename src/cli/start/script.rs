@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::rehearsal::{Rehearsal, RunSegment};
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
@@ -88,7 +88,7 @@ impl ScriptText {
     }
 
     /// Parses the text as a script in RON, or as plain lines such as `isolate leader`.
-    pub(super) fn parse(self, save_store: &Shelf) -> Result<ScriptCommands, CliError> {
+    pub(super) fn parse(self, save_store: &SaveFolders) -> Result<ScriptCommands, CliError> {
         let name = self.path.display().to_string();
         let begins_like_ron = is_ron(&self.text);
         if has_raft_code_block(&self.text) && !begins_like_ron {
@@ -147,7 +147,7 @@ impl ScriptCommands {
     /// resolved on a copy, which `start_rehearsal` starts.
     pub(super) fn into_schedule<M: Inspect + Default>(
         self,
-        save_store: &Shelf,
+        save_store: &SaveFolders,
         scheduled_by_save: &[TimedCommand],
         time_limit: Option<VirtualTime>,
         start_rehearsal: impl FnOnce() -> Result<Rehearsal<M>, CliError>,

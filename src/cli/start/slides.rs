@@ -120,7 +120,7 @@ fn add_or_continue_cluster(clusters: &mut Vec<LectureCluster>, setup: SlideClust
 
 #[cfg(feature = "tui")]
 mod with_screen {
-    use raft_play_files::save::Shelf;
+    use raft_play_files::save::SaveFolders;
     use raft_play_files::teaching::lecture::Lecture;
     use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
     use raft_play_files::teaching::slides::{
@@ -133,12 +133,14 @@ mod with_screen {
     /// Calls `callback` with the host that resolves commands and file names for the script `name`.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
     pub(crate) fn with_compile_host<T>(
-        shelf: &Shelf,
+        save_folders: &SaveFolders,
         name: &str,
         callback: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
         Ok(raft_play_screen::store::markdown::with_compile_host(
-            shelf, name, callback,
+            save_folders,
+            name,
+            callback,
         ))
     }
 
@@ -149,30 +151,37 @@ mod with_screen {
     }
 
     /// Loads the lecture `name`. If it is a list of scenes, returns a lecture for each scene.
-    pub(crate) fn load_lectures(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
-        if let Some(text) = raft_play_screen::store::markdown::text_of(shelf, name) {
+    pub(crate) fn load_lectures(
+        save_folders: &SaveFolders,
+        name: &str,
+    ) -> Result<Vec<CompiledLecture>, CliError> {
+        if let Some(text) = raft_play_screen::store::markdown::text_of(save_folders, name) {
             let text = text.map_err(CliError::Usage)?;
             return Ok(vec![raft_play_screen::store::markdown::read_file(
-                shelf, name, &text,
+                save_folders,
+                name,
+                &text,
             )]);
         }
 
         let list = Lecture::named(name)?;
         let mut lectures = Vec::new();
         for scene in &list.scenes {
-            lectures.push(load_scene_as_lecture(shelf, &list.source_of(scene))?);
+            lectures.push(load_scene_as_lecture(save_folders, &list.source_of(scene))?);
         }
 
         // The findings about the whole lecture are reported once, with its first scene.
         if let Some(first) = lectures.first_mut() {
-            first.findings.extend(find_ambiguous_scene_files(shelf, &list));
+            first
+                .findings
+                .extend(find_ambiguous_scene_files(save_folders, &list));
         }
         Ok(lectures)
     }
 
     /// Loads a scene or a save, writes a Markdown lecture for it, and compiles that lecture.
-    fn load_scene_as_lecture(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
-        let run = shelf.load_run(name)?;
+    fn load_scene_as_lecture(save_folders: &SaveFolders, name: &str) -> Result<CompiledLecture, CliError> {
+        let run = save_folders.load_run(name)?;
         let title = run.save.title.clone().unwrap_or_else(|| name.to_owned());
         let invalid_scene = |problem: String| CliError::Usage(format!("{name}: {problem}"));
 
@@ -201,7 +210,7 @@ mod with_screen {
 /// Stubs that fail, for a build without the screen.
 #[cfg(not(feature = "tui"))]
 mod without_screen {
-    use raft_play_files::save::Shelf;
+    use raft_play_files::save::SaveFolders;
     use raft_play_files::teaching::slides::{CompiledLecture, LectureCompileHost};
 
     use crate::error::CliError;
@@ -211,7 +220,7 @@ mod without_screen {
     }
 
     pub(crate) fn with_compile_host<T>(
-        _shelf: &Shelf,
+        _save_folders: &SaveFolders,
         _name: &str,
         _callback: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
@@ -222,7 +231,10 @@ mod without_screen {
         Err(missing_screen_error())
     }
 
-    pub(crate) fn load_lectures(_shelf: &Shelf, _name: &str) -> Result<Vec<CompiledLecture>, CliError> {
+    pub(crate) fn load_lectures(
+        _save_folders: &SaveFolders,
+        _name: &str,
+    ) -> Result<Vec<CompiledLecture>, CliError> {
         Err(missing_screen_error())
     }
 }

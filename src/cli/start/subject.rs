@@ -9,7 +9,7 @@ use raft_play_files::recording;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
 use raft_play_files::save::text::{STDIN, read_text};
-use raft_play_files::save::{SaveError, SavedRun, Shelf};
+use raft_play_files::save::{SaveError, SaveFolders, SavedRun};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::Lecture;
@@ -80,21 +80,28 @@ impl From<SuggestedCommand> for CliError {
 
 /// Finds out what `name` refers to. It can be a path, `-`, a share code, or the name of a save or
 /// of something included, such as `figure-8`.
-pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
+pub(super) fn resolve_file_argument(
+    save_folders: &SaveFolders,
+    name: &str,
+) -> Result<ResolvedFileArgument, CliError> {
     let typed_path = Path::new(name);
     let is_pipe = name == STDIN || (typed_path.exists() && !typed_path.is_file() && !typed_path.is_dir());
     if is_pipe {
-        return resolve_piped_input(shelf, name);
+        return resolve_piped_input(save_folders, name);
     }
 
-    let shelf_path = match shelf.file_of(name) {
-        Some(path) if !is_included_lecture_or_task(shelf, name) => path,
-        _ => return resolve_name_without_file(shelf, name),
+    let save_folders_path = match save_folders.file_of(name) {
+        Some(path) if !is_included_lecture_or_task(save_folders, name) => path,
+        _ => return resolve_name_without_file(save_folders, name),
     };
 
     // Prefer the path as the user typed it, because messages repeat it.
-    let is_same_file = typed_path.canonicalize().ok() == shelf_path.canonicalize().ok();
-    let path = if is_same_file { typed_path } else { &shelf_path };
+    let is_same_file = typed_path.canonicalize().ok() == save_folders_path.canonicalize().ok();
+    let path = if is_same_file {
+        typed_path
+    } else {
+        &save_folders_path
+    };
     if recording::is_recording(path) {
         return Ok(ResolvedFileArgument::Subject(RunSubject::Recording(
             path.to_owned(),
@@ -109,9 +116,11 @@ pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<Resolve
     };
 
     let file = path.display().to_string();
-    match FileKind::detect(shelf, &file, &text) {
+    match FileKind::detect(save_folders, &file, &text) {
         // A solution often has the name of its task, and must not hide that task.
-        FileKind::Solution if TaskText::included(name).is_some() => resolve_name_without_file(shelf, name),
+        FileKind::Solution if TaskText::included(name).is_some() => {
+            resolve_name_without_file(save_folders, name)
+        }
         FileKind::Task => {
             let task = TaskText::named(&file)?;
             Ok(ResolvedFileArgument::Subject(RunSubject::Task(task)))
@@ -125,7 +134,7 @@ pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<Resolve
 
 /// Returns a warning if `name` may not open what the user expects.
 pub(super) fn warning_about_ambiguous_name(
-    shelf: &Shelf,
+    save_folders: &SaveFolders,
     name: &str,
     resolved: &ResolvedFileArgument,
 ) -> Option<String> {
@@ -133,16 +142,16 @@ pub(super) fn warning_about_ambiguous_name(
 
     // If the included task opens although a nearby file has its name, that file is a solution, and
     // hides nothing.
-    if is_included_task && !is_included_lecture_or_task(shelf, name) {
+    if is_included_task && !is_included_lecture_or_task(save_folders, name) {
         return None;
     }
-    find_ambiguous_name_warning(shelf, name)
+    find_ambiguous_name_warning(save_folders, name)
 }
 
 /// Returns a warning if `--lecture` names a file with a list of scenes that hides an included lecture.
-pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String> {
+pub(super) fn warning_about_lecture(save_folders: &SaveFolders, name: &str) -> Option<String> {
     // A pipe never gets a warning, so this returns before `Lecture::for_file` could consume it.
-    let warning = find_ambiguous_name_warning(shelf, name)?;
+    let warning = find_ambiguous_name_warning(save_folders, name)?;
 
     let is_scene_list = Lecture::in_file(name).is_some();
     is_scene_list.then_some(warning)
@@ -150,10 +159,10 @@ pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String>
 
 /// Reads standard input or a named pipe. It can be read only once, so the result holds its
 /// contents.
-fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let text = shelf.read_piped_save_text(name)?;
+fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<ResolvedFileArgument, CliError> {
+    let text = save_folders.read_piped_save_text(name)?;
 
-    let subject = match FileKind::detect(shelf, name, &text) {
+    let subject = match FileKind::detect(save_folders, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
         // A piped lecture has no folder, so it is treated like a lecture from a link.
         FileKind::Markdown => {
@@ -161,7 +170,7 @@ fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument
             RunSubject::Code(code)
         }
         FileKind::Save | FileKind::SceneList | FileKind::Unknown => {
-            RunSubject::Loaded(Box::new(shelf.parse_piped_save(&text, name)?))
+            RunSubject::Loaded(Box::new(save_folders.parse_piped_save(&text, name)?))
         }
         kind => {
             let resolved = resolve_file_contents(kind, name.to_owned(), text)?;
@@ -244,7 +253,10 @@ fn unknown_file_error(file: &str, text: &str) -> CliError {
 
 /// Resolves a name without reading a file: something included, a share code, or a list of scenes.
 /// Any other name is taken for a save.
-fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
+fn resolve_name_without_file(
+    save_folders: &SaveFolders,
+    name: &str,
+) -> Result<ResolvedFileArgument, CliError> {
     let subject = match find_included(name) {
         Some(Included::Task(task)) => RunSubject::Task(task),
         Some(Included::Markdown | Included::SceneList) => RunSubject::Slides(name.to_owned()),
@@ -252,12 +264,12 @@ fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileAr
         None if contains_share_code(name) => RunSubject::Code(name.to_owned()),
         // A lecture can be a list of scenes.
         None if name.contains(',') && !Path::new(name).exists() => RunSubject::Slides(name.to_owned()),
-        None if names_only_an_experiment(shelf, name) => {
+        None if names_only_an_experiment(save_folders, name) => {
             let resolved = resolve_file_contents(FileKind::Experiment, name.to_owned(), String::new())?;
             return Ok(resolved.expect("an experiment has a reader"));
         }
         None => {
-            require_existing_save(shelf, name)?;
+            require_existing_save(save_folders, name)?;
             RunSubject::Save(name.to_owned())
         }
     };
@@ -265,21 +277,21 @@ fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileAr
 }
 
 /// Returns true if an included experiment has this name, and no save or scene has it.
-fn names_only_an_experiment(shelf: &Shelf, name: &str) -> bool {
+fn names_only_an_experiment(save_folders: &SaveFolders, name: &str) -> bool {
     let is_experiment = experiment::shipped().any(|experiment| experiment == name);
-    is_experiment && shelf.check_name_is_known(name, &[]).is_err()
+    is_experiment && save_folders.check_name_is_known(name, &[]).is_err()
 }
 
 /// Fails if `name` is not a path, and no save or scene has it. The error suggests similar names.
-fn require_existing_save(shelf: &Shelf, name: &str) -> Result<(), CliError> {
+fn require_existing_save(save_folders: &SaveFolders, name: &str) -> Result<(), CliError> {
     // A custom state machine can't open tasks or lectures, so they are not suggested for it.
-    let other_names: Vec<&str> = if shelf.machine_vtable().is_custom_machine() {
+    let other_names: Vec<&str> = if save_folders.machine_vtable().is_custom_machine() {
         Vec::new()
     } else {
         homework::shipped_names().chain(lecture_names()).collect()
     };
 
-    shelf
+    save_folders
         .check_name_is_known(name, &other_names)
         .map_err(|error| match error {
             // `--load` without a value gives an empty name.

@@ -6,7 +6,7 @@ use raft_consensus::RuleSet;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::joined::JoinedCommandPositions;
-use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
+use raft_play_files::save::{Overwrite, Past, Save, SaveFolders, SavedRun};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{
     HostKind, MachineVtable, Narrator, ProgramSource, ServerNames, Settings, TimedCommand, World,
@@ -52,9 +52,9 @@ impl WorldSource {
 
 /// Returns the store for saves in the current folder and in the user's data folder. `limit_mib` is
 /// the maximum size of a save.
-pub(crate) fn open_shelf(vtable: &'static MachineVtable, limit_mib: u64) -> Shelf {
+pub(crate) fn open_save_folders(vtable: &'static MachineVtable, limit_mib: u64) -> SaveFolders {
     let limit_bytes = limit_mib << 20;
-    Shelf::here()
+    SaveFolders::here()
         .with_machine_vtable(vtable)
         .reading_up_to(limit_bytes)
 }
@@ -190,7 +190,7 @@ pub(crate) fn save_cluster<M: Inspect + Default>(
     world: &mut World<M>,
     scene: SceneTexts,
     (scheduled, past, joined_commands): (Vec<TimedCommand>, Option<Past>, JoinedCommandPositions),
-    (path, shelf): (&Path, &Shelf),
+    (path, save_folders): (&Path, &SaveFolders),
 ) -> Result<(), CliError> {
     let SceneTexts { title, notes, labels } = scene;
     let save = Save {
@@ -206,6 +206,6 @@ pub(crate) fn save_cluster<M: Inspect + Default>(
     run.pose = run.pose.with_joined_commands(joined_commands);
     let run = run.with_labels(labels);
 
-    shelf.write_run(path, &run, Overwrite::Replace)?;
+    save_folders.write_run(path, &run, Overwrite::Replace)?;
     Ok(())
 }

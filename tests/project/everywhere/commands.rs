@@ -6,7 +6,7 @@ use raft_play::machine::KeyValue;
 use raft_play::playground::{Command, HostKind, TimedCommand, World};
 use raft_play_files::language::verbs;
 use raft_play_files::save;
-use raft_play_files::save::{Save, SavedRun, Shelf};
+use raft_play_files::save::{Save, SaveFolders, SavedRun};
 use raft_play_screen::app::repl::Repl;
 use raft_play_screen::input::palette;
 use raft_play_screen::store::markdown::read_file;
@@ -93,7 +93,11 @@ fn untimed(commands: &[TimedCommand]) -> Vec<Command> {
 fn in_a_markdown_lecture(case: &Case<'_>) -> Vec<Command> {
     let text = format!("A\n```raft\nopen start.ron\n{}\nwait 0ms\n```\nB", case.line);
     let name = case.folder.join("case.md");
-    let lecture = read_file(&Shelf::new(case.folder, None), name.to_str().unwrap(), &text);
+    let lecture = read_file(
+        &SaveFolders::new(case.folder, None),
+        name.to_str().unwrap(),
+        &text,
+    );
 
     assert_eq!(lecture.mistakes().next(), None);
     untimed(&lecture.parts[0].slides[0].run.as_ref().unwrap().commands)

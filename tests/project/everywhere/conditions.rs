@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_play::experiment::Experiment;
 use raft_play::types::VirtualTime;
 use raft_play_files::rehearsal::Rehearsal;
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::teaching::homework::{COMBINED, CONDITIONS, Task, grade};
@@ -158,7 +158,7 @@ fn in_a_markdown_lecture(case: &Case, folder: &Path) -> VirtualTime {
     fs::write(folder.join("case.ron"), case.scene("")).unwrap();
     let text = format!("A\n```raft\nopen case.ron\n{}\n```\nB", case.lines());
     let name = folder.join("case.md");
-    let lecture = read_file(&Shelf::new(folder, None), name.to_str().unwrap(), &text);
+    let lecture = read_file(&SaveFolders::new(folder, None), name.to_str().unwrap(), &text);
 
     assert_eq!(lecture.mistakes().next(), None);
     lecture.parts[0].slides[0].run.as_ref().unwrap().until

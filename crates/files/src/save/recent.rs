@@ -4,8 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
+use super::folders::SaveFolders;
 use super::place::put_unsynced;
-use super::shelf::Shelf;
 use super::text::read_text;
 
 /// Number of files that count as recent. The others are still found by their names.
@@ -14,7 +14,7 @@ const RECENT_FILE_COUNT: usize = 10;
 const BYTES_MAX: u64 = 4 << 20;
 const LIST_FILE_NAME: &str = "recent";
 
-impl Shelf {
+impl SaveFolders {
     /// Returns the most recently used files that still exist, newest first.
     pub fn recent(&self) -> Vec<PathBuf> {
         self.read_remembered_paths()
@@ -83,8 +83,8 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let elsewhere = tempfile::tempdir().unwrap();
         let last_path = home.path().join("state/last.ron");
-        let here = Shelf::new(home.path(), Some(last_path.clone()));
-        let there = Shelf::new(elsewhere.path(), Some(last_path));
+        let here = SaveFolders::new(home.path(), Some(last_path.clone()));
+        let there = SaveFolders::new(elsewhere.path(), Some(last_path));
 
         let longest = "語".repeat(64);
         let names = ["übung", "выборы 2", "परीक्षा", &longest].map(str::to_owned);
@@ -123,30 +123,34 @@ mod tests {
     #[test]
     fn the_latest_file_is_first_and_listed_once() {
         let folder = tempfile::tempdir().unwrap();
-        let shelf = Shelf::new(folder.path(), Some(folder.path().join("state/last.ron")));
-        assert_eq!(shelf.recent(), Vec::<PathBuf>::new());
+        let save_folders = SaveFolders::new(folder.path(), Some(folder.path().join("state/last.ron")));
+        assert_eq!(save_folders.recent(), Vec::<PathBuf>::new());
         let files: Vec<PathBuf> = (0..12)
             .map(|number| folder.path().join(format!("{number}.ron")))
             .collect();
         for file in &files {
             std::fs::write(file, "(nodes: 3)").unwrap();
-            shelf.remember(file);
+            save_folders.remember(file);
         }
-        shelf.remember(&files[8]);
-        let recent = shelf.recent();
+        save_folders.remember(&files[8]);
+        let recent = save_folders.recent();
         assert_eq!(
             (recent.len(), &recent[0], &recent[1]),
             (RECENT_FILE_COUNT, &files[8], &files[11])
         );
 
         std::fs::remove_file(&files[11]).unwrap();
-        assert_eq!(shelf.recent()[1], files[10], "deleted files are not listed");
+        assert_eq!(
+            save_folders.recent()[1],
+            files[10],
+            "deleted files are not listed"
+        );
 
-        shelf.remember(&folder.path().join("a\nb.ron"));
-        assert_eq!(shelf.read_remembered_paths().len(), files.len());
+        save_folders.remember(&folder.path().join("a\nb.ron"));
+        assert_eq!(save_folders.read_remembered_paths().len(), files.len());
 
-        let shelf_without_state = Shelf::new(folder.path(), None);
-        shelf_without_state.remember(&files[0]);
-        assert_eq!(shelf_without_state.recent(), Vec::<PathBuf>::new());
+        let save_folders_without_state = SaveFolders::new(folder.path(), None);
+        save_folders_without_state.remember(&files[0]);
+        assert_eq!(save_folders_without_state.recent(), Vec::<PathBuf>::new());
     }
 }

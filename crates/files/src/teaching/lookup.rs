@@ -1,7 +1,7 @@
 //! Decides what an ambiguous name opens, and builds the warnings about such names.
 //!
 //! The order of priority is: a file in the current folder, built-in content, and a recent file from
-//! another folder. A [`Shelf`] only knows saves and scenes, so this module adds the built-in
+//! another folder. [`SaveFolders`] only knows saves and scenes, so this module adds the built-in
 //! lectures and tasks.
 
 use std::path::Path;
@@ -10,16 +10,16 @@ use super::homework::TaskText;
 use super::lecture::{self, Lecture};
 use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, find_included_lesson_text};
 use crate::save::document::path_named;
+use crate::save::folders::is_path;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
 use crate::save::scalar::neutralised;
-use crate::save::shelf::is_path;
 use crate::save::text::read_text;
-use crate::save::{Shelf, shipped_text};
+use crate::save::{SaveFolders, shipped_text};
 
 /// The prefix of a built-in task's name in the list of saves.
 pub const TASK_NAME_PREFIX: &str = "task ";
 
-/// Built-in content that a [`Shelf`] doesn't know.
+/// Built-in content that [`SaveFolders`] doesn't know.
 #[derive(Debug)]
 pub enum Included {
     /// A piece of homework.
@@ -43,9 +43,9 @@ pub fn find_included(name: &str) -> Option<Included> {
 }
 
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.
-fn find_built_in_task_or_lecture_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
+fn find_built_in_task_or_lecture_kind(save_folders: &SaveFolders, name: &str) -> Option<&'static str> {
     // An application with a custom state machine can't open either kind.
-    if shelf.machine_vtable().is_custom_machine() {
+    if save_folders.machine_vtable().is_custom_machine() {
         return None;
     }
 
@@ -56,29 +56,30 @@ fn find_built_in_task_or_lecture_kind(shelf: &Shelf, name: &str) -> Option<&'sta
 }
 
 /// True if a name opens a built-in lecture or task, even if a save in another folder has that name.
-pub fn is_included_lecture_or_task(shelf: &Shelf, name: &str) -> bool {
-    find_built_in_task_or_lecture_kind(shelf, name).is_some() && shelf.find_local_file(name).is_none()
+pub fn is_included_lecture_or_task(save_folders: &SaveFolders, name: &str) -> bool {
+    find_built_in_task_or_lecture_kind(save_folders, name).is_some()
+        && save_folders.find_local_file(name).is_none()
 }
 
 /// Returns a warning if the name of a save, scene, lecture or task may not open what the user
 /// expects, e.g.
 /// `` `grow` is the included task. For your save with that name, open /old/grow.ron ``.
-pub fn find_ambiguous_name_warning(shelf: &Shelf, name: &str) -> Option<String> {
-    if let Some(kind) = find_built_in_task_or_lecture_kind(shelf, name)
-        && let Some(save_path) = shelf.find_remembered_file(name)
+pub fn find_ambiguous_name_warning(save_folders: &SaveFolders, name: &str) -> Option<String> {
+    if let Some(kind) = find_built_in_task_or_lecture_kind(save_folders, name)
+        && let Some(save_path) = save_folders.find_remembered_file(name)
     {
         return Some(neutralised(&format!(
             "`{name}` is the included {kind}. For your save with that name, open {}",
             save_path.display()
         )));
     }
-    find_ambiguous_save_warning(shelf, name)
+    find_ambiguous_save_warning(save_folders, name)
 }
 
 /// Returns a warning if the save that `name` loads is in another folder, or hides something else
 /// with that name, e.g. `` `mine` is not in this folder. Using /old/mine.ron ``.
-pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> {
-    if let Some(path) = shelf.find_remembered_file(name) {
+pub fn find_ambiguous_save_warning(save_folders: &SaveFolders, name: &str) -> Option<String> {
+    if let Some(path) = save_folders.find_remembered_file(name) {
         let warning = format!("`{name}` is not in this folder. Using {}", path.display());
         return Some(neutralised(&warning));
     }
@@ -88,10 +89,10 @@ pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> 
         return None;
     }
 
-    // If a file has this name but the shelf doesn't choose it, an automatic save hides the file.
-    let mut files = shelf.find_files_with_name(name);
+    // If a file has this name but `save_folders` doesn't choose it, an automatic save hides the file.
+    let mut files = save_folders.find_files_with_name(name);
     let path = files.next()?;
-    if shelf.find_local_file(name).is_none() {
+    if save_folders.find_local_file(name).is_none() {
         let warning = format!(
             "`{name}` is an automatic save. For your file, open {}",
             path.display()
@@ -100,7 +101,7 @@ pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> 
     }
 
     // Otherwise, the file is loaded. It may hide built-in content, or a file of lower priority.
-    let hidden = match describe_shadowed_built_in(shelf, name, &path) {
+    let hidden = match describe_shadowed_built_in(save_folders, name, &path) {
         Some(description) => description,
         None => files.next()?.display().to_string(),
     };
@@ -110,13 +111,13 @@ pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> 
 
 /// Describes the built-in scene, lecture or task that the file at `path` hides, because both are
 /// called `name`. Returns e.g. `` the included scene `figure-8` ``.
-fn describe_shadowed_built_in(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
+fn describe_shadowed_built_in(save_folders: &SaveFolders, name: &str, path: &Path) -> Option<String> {
     let kind = match shipped_text(name) {
-        Some(_) if shelf.machine_vtable().is_custom_machine() => return None,
+        Some(_) if save_folders.machine_vtable().is_custom_machine() => return None,
         // An exact copy hides nothing. The program's source tree has a copy of each scene.
         Some(scene_text) if has_file_content(path, scene_text) => return None,
         Some(_) => "scene",
-        None => find_built_in_task_or_lecture_kind(shelf, name)?,
+        None => find_built_in_task_or_lecture_kind(save_folders, name)?,
     };
     Some(format!("the included {kind} `{name}`"))
 }
@@ -129,8 +130,8 @@ fn has_file_content(path: &Path, expected_text: &str) -> bool {
 
 /// Returns a warning if a save that a lecture or a script needs is only found in the list of recent
 /// files. Other computers don't have that list.
-pub fn find_distant_save_warning(shelf: &Shelf, name: &str) -> Option<String> {
-    let path = shelf.find_remembered_file(name)?;
+pub fn find_distant_save_warning(save_folders: &SaveFolders, name: &str) -> Option<String> {
+    let path = save_folders.find_remembered_file(name)?;
     Some(format_missing_save_warning(name, &path))
 }
 
@@ -144,7 +145,7 @@ fn format_missing_save_warning(name: &str, used_path: &Path) -> String {
 
 /// Returns a finding for each scene of a lecture that comes from another folder, or hides something
 /// else with the same name.
-pub fn find_ambiguous_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding> {
+pub fn find_ambiguous_scene_files(save_folders: &SaveFolders, lecture: &Lecture) -> Vec<AuthorFinding> {
     // Loading has replaced the names of scenes next to the lecture file with paths. Parse the file
     // again to get the names that the author wrote.
     let lecture_file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
@@ -162,9 +163,9 @@ pub fn find_ambiguous_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Autho
         let source = lecture.source_of(scene);
         let warning = match (&lecture_file, original_scenes.get(index)) {
             (Some(file), Some(original_scene)) => {
-                find_scene_file_warning(shelf, file, &original_scene.name, &source)
+                find_scene_file_warning(save_folders, file, &original_scene.name, &source)
             }
-            _ => find_ambiguous_save_warning(shelf, &source),
+            _ => find_ambiguous_save_warning(save_folders, &source),
         };
         let Some(warning) = warning else {
             continue;
@@ -184,14 +185,19 @@ pub fn find_ambiguous_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Autho
 /// Returns a warning if a scene's file hides built-in content, or would be missing when the
 /// lecture's folder is copied to another computer.
 ///
-/// `name` is what the lecture file calls the scene, and `source` is what the shelf loads for it.
-fn find_scene_file_warning(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
-    if shelf.find_remembered_file(source).is_some() {
-        return find_distant_save_warning(shelf, source);
+/// `name` is what the lecture file calls the scene, and `source` is what `save_folders` loads for it.
+fn find_scene_file_warning(
+    save_folders: &SaveFolders,
+    lecture_file: &Path,
+    name: &str,
+    source: &str,
+) -> Option<String> {
+    if save_folders.find_remembered_file(source).is_some() {
+        return find_distant_save_warning(save_folders, source);
     }
 
-    let path = shelf.find_local_file(source)?;
-    if let Some(hidden) = describe_shadowed_built_in(shelf, name, &path) {
+    let path = save_folders.find_local_file(source)?;
+    if let Some(hidden) = describe_shadowed_built_in(save_folders, name, &path) {
         return Some(format!(
             "{} hides {hidden}. To show that, rename the file",
             path.display()

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::Log;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot, Term, VirtualTime};
-use raft_play_files::save::{self, SaveError, Shelf};
+use raft_play_files::save::{self, SaveError, SaveFolders};
 use raft_simulator::playground::{COUNT_MAX, Command, Settings, TimedCommand};
 
 use crate::{
@@ -227,8 +227,8 @@ fn a_save_larger_than_the_limit_is_read_when_the_limit_is_raised() {
         "x".repeat(usize::try_from(save::BYTES_MAX).unwrap())
     );
     fs::write(folder.path().join("large.ron"), large).unwrap();
-    let shelf = Shelf::new(folder.path(), None);
-    let error = shelf.load("large").unwrap_err();
+    let save_folders = SaveFolders::new(folder.path(), None);
+    let error = save_folders.load("large").unwrap_err();
     assert!(matches!(error, SaveError::TooLarge { .. }));
     assert!(
         error
@@ -236,12 +236,12 @@ fn a_save_larger_than_the_limit_is_read_when_the_limit_is_raised() {
             .ends_with("larger than 128 MiB, the limit for saves. --save-limit raises it"),
         "{error}"
     );
-    shelf
+    save_folders
         .clone()
         .reading_up_to(2 * save::BYTES_MAX)
         .load("large")
         .expect("there is room for it now");
-    let small = shelf.reading_up_to(4);
+    let small = save_folders.reading_up_to(4);
     fs::write(folder.path().join("small.ron"), "(nodes: 3)").unwrap();
     assert!(matches!(
         small.load("small"),

@@ -1,4 +1,4 @@
-//! Implements [`Store`] on the local disk. Saves go into the folders of a [`Shelf`]. Scripts and
+//! Implements [`Store`] on the local disk. Saves go into the [`SaveFolders`]. Scripts and
 //! images go to the paths that the user types.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -13,7 +13,7 @@ use raft_play_files::save;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::text::{STDIN, read_text};
-use raft_play_files::save::{DocumentError, Overwrite, SaveError, SavedRun, Shelf};
+use raft_play_files::save::{DocumentError, Overwrite, SaveError, SaveFolders, SavedRun};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, TaskText};
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
@@ -39,7 +39,7 @@ const SEED_LIMIT: u64 = 1_000_000;
 /// How often to check whether the user has cancelled loading a large save.
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-impl Store for Shelf {
+impl Store for SaveFolders {
     fn list(&self) -> Vec<OpenRow> {
         super::listing::list_saves_as_open_dialog_rows(self)
     }
@@ -49,7 +49,7 @@ impl Store for Shelf {
         if self.is_large(&name) {
             load_save_with_cancellable_wait(self.clone(), name, watcher)
         } else {
-            Shelf::load_run(self, &name).map_err(|error| error.to_string())
+            SaveFolders::load_run(self, &name).map_err(|error| error.to_string())
         }
     }
 
@@ -89,7 +89,7 @@ impl Store for Shelf {
 
     fn remember(&self, name: &str) {
         if let Some(path) = self.file_of(&expand_typed_path(name)) {
-            Shelf::remember(self, &path);
+            SaveFolders::remember(self, &path);
         }
     }
 
@@ -98,7 +98,7 @@ impl Store for Shelf {
         if !path.exists() {
             return None;
         }
-        Some(Shelf::load_run(self, name).map_err(|error| error.to_string()))
+        Some(SaveFolders::load_run(self, name).map_err(|error| error.to_string()))
     }
 
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
@@ -189,7 +189,7 @@ impl Store for Shelf {
         parse_path_within_folder(&relative_path.to_string_lossy()).is_none()
     }
 
-    fn shelf(&self) -> Option<&Shelf> {
+    fn save_folders(&self) -> Option<&SaveFolders> {
         Some(self)
     }
 
@@ -248,14 +248,14 @@ impl Store for Shelf {
 /// Loads a save on another thread, while this thread reports progress to `watcher` and lets the
 /// user cancel.
 fn load_save_with_cancellable_wait(
-    shelf: Shelf,
+    save_folders: SaveFolders,
     name: String,
     watcher: &Watcher,
 ) -> Result<SavedRun, String> {
     let (sender, receiver) = crossbeam_channel::bounded(1);
     let load = move || {
         // Sending fails if the user has cancelled.
-        let _ = sender.send(shelf.load_run(&name));
+        let _ = sender.send(save_folders.load_run(&name));
     };
     thread::Builder::new()
         .name("load".to_owned())
@@ -281,8 +281,8 @@ fn load_save_with_cancellable_wait(
 }
 
 /// Returns the existing file that saving under `name` would replace.
-fn find_file_replaced_by_saving(shelf: &Shelf, name: &str) -> Option<PathBuf> {
-    let path = shelf.target(&expand_typed_path(name)).ok()?;
+fn find_file_replaced_by_saving(save_folders: &SaveFolders, name: &str) -> Option<PathBuf> {
+    let path = save_folders.target(&expand_typed_path(name)).ok()?;
     path.is_file().then_some(path)
 }
 
@@ -318,16 +318,16 @@ mod tests {
         let comment = format!("// {}\n", "x".repeat(96));
         std::fs::write(&path, comment.repeat(1 << 17) + &text).unwrap();
         let name = path.to_str().unwrap();
-        let shelf = Shelf::new(folder.path(), None);
-        assert!(Store::is_large(&shelf, name));
+        let save_folders = SaveFolders::new(folder.path(), None);
+        assert!(Store::is_large(&save_folders, name));
 
         let cancelling_watcher = Watcher::new(Clock::STOPPED, |_| false);
-        let error = Store::load_run(&shelf, name, &cancelling_watcher).unwrap_err();
+        let error = Store::load_run(&save_folders, name, &cancelling_watcher).unwrap_err();
         assert!(error.starts_with("Stopped."), "{error}");
 
         let patient_watcher = Watcher::default();
         assert_eq!(
-            Store::load_run(&shelf, name, &patient_watcher)
+            Store::load_run(&save_folders, name, &patient_watcher)
                 .unwrap()
                 .save
                 .title,
@@ -340,7 +340,10 @@ mod tests {
         let home = etcetera::home_dir().unwrap();
         assert_eq!(Path::new(&expand_typed_path("~/a/b.ron")), home.join("a/b.ron"));
         assert_eq!(Path::new(&expand_typed_path("~")), home);
-        assert_eq!(Shelf::here().path("~/picture", "svg"), home.join("picture.svg"));
+        assert_eq!(
+            SaveFolders::here().path("~/picture", "svg"),
+            home.join("picture.svg")
+        );
         for other in ["~anna/b.ron", "a/~/b.ron", "b~", ""] {
             assert_eq!(expand_typed_path(other), other);
         }

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use raft_play_files::save::overview::description_of;
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{Listed, Origin, Shelf, shipped_text};
+use raft_play_files::save::{Listed, Origin, SaveFolders, shipped_text};
 use time::{OffsetDateTime, UtcOffset};
 
 use crate::state::view::OpenRow;
@@ -27,8 +27,8 @@ enum SaveListSection {
 }
 
 /// Returns a row of the Open dialog for each save, sorted by section and then newest first.
-pub(super) fn list_saves_as_open_dialog_rows(shelf: &Shelf) -> Vec<OpenRow> {
-    let mut saves = shelf.list();
+pub(super) fn list_saves_as_open_dialog_rows(save_folders: &SaveFolders) -> Vec<OpenRow> {
+    let mut saves = save_folders.list();
 
     // Included scenes have no date. The sort is stable, so they keep their order.
     saves.sort_by_cached_key(|save| {
@@ -39,7 +39,7 @@ pub(super) fn list_saves_as_open_dialog_rows(shelf: &Shelf) -> Vec<OpenRow> {
     let mut read_budget = DESCRIBED_MAX;
     saves
         .iter()
-        .map(|save| build_open_dialog_row(shelf, save, &mut read_budget))
+        .map(|save| build_open_dialog_row(save_folders, save, &mut read_budget))
         .collect()
 }
 
@@ -69,7 +69,7 @@ fn is_copy_of_included_scene(name: &str, path: &Path) -> bool {
 
 /// Builds the row for one save. `read_budget` is the number of bytes that may still be read to
 /// describe saves.
-fn build_open_dialog_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) -> OpenRow {
+fn build_open_dialog_row(save_folders: &SaveFolders, save: &Listed, read_budget: &mut u64) -> OpenRow {
     let name = save.name.clone();
     let title = match &save.title {
         Ok(title) => title.clone().unwrap_or_default(),
@@ -86,7 +86,7 @@ fn build_open_dialog_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) ->
         // For the user's saves, the date takes the place of the origin.
         Some(path) => OpenRow {
             name,
-            title: describe_save_within_read_budget(shelf, path, read_budget).unwrap_or(title),
+            title: describe_save_within_read_budget(save_folders, path, read_budget).unwrap_or(title),
             origin: modification_time(path).map(format_local_time).unwrap_or_default(),
         },
     }
@@ -96,7 +96,11 @@ fn build_open_dialog_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) ->
 /// reads from `read_budget`.
 ///
 /// Returns `None` if the file can't be read or the remaining budget is too small.
-fn describe_save_within_read_budget(shelf: &Shelf, path: &Path, read_budget: &mut u64) -> Option<String> {
+fn describe_save_within_read_budget(
+    save_folders: &SaveFolders,
+    path: &Path,
+    read_budget: &mut u64,
+) -> Option<String> {
     let file_size = fs::metadata(path).ok()?.len();
     if file_size > DESCRIBED_MAX {
         let mebibytes = file_size >> 20;
@@ -105,7 +109,7 @@ fn describe_save_within_read_budget(shelf: &Shelf, path: &Path, read_budget: &mu
     *read_budget = read_budget.checked_sub(file_size)?;
 
     let text = read_text(path, file_size).ok()?;
-    let description = description_of(&text, &path.display().to_string(), shelf.machine_vtable());
+    let description = description_of(&text, &path.display().to_string(), save_folders.machine_vtable());
     Some(description.unwrap_or_else(|error| error.to_string()))
 }
 

@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, SystemTime};
 
 use raft_play_files::save;
-use raft_play_files::save::{Overwrite, SaveError, Shelf};
+use raft_play_files::save::{Overwrite, SaveError, SaveFolders};
 
 use super::listing::format_local_time;
 use crate::store::history::Slots;
@@ -22,8 +22,8 @@ const LOCK_ATTEMPTS: u32 = 500;
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Returns the path of the automatic save `name`, or an error if there is no state folder.
-fn slot_path(shelf: &Shelf, name: &str) -> Result<PathBuf, String> {
-    shelf
+fn slot_path(save_folders: &SaveFolders, name: &str) -> Result<PathBuf, String> {
+    save_folders
         .automatic(name)
         .ok_or_else(|| SaveError::NoPlace.to_string())
 }
@@ -33,7 +33,7 @@ fn describe_write_error(path: &Path, source: io::Error) -> String {
     SaveError::Write { path, source }.to_string()
 }
 
-impl Slots for Shelf {
+impl Slots for SaveFolders {
     fn size(&self, name: &str) -> Option<u64> {
         let path = self.automatic(name)?;
         let metadata = fs::symlink_metadata(path).ok()?;

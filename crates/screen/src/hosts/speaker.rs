@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{self, Shelf};
+use raft_play_files::save::{self, SaveFolders};
 use raft_play_files::teaching::lecture::SpeakerNotes;
 use raft_play_system::process::memory_of;
 use serde::{Deserialize, Serialize};
@@ -59,10 +59,13 @@ pub fn now_ms() -> u64 {
 /// # Errors
 ///
 /// Returns a message for the user if the file can't be written.
-pub(crate) fn write_speaker_notes_file(shelf: &Shelf, notes: &SpeakerNotes) -> Result<(), String> {
+pub(crate) fn write_speaker_notes_file(
+    save_folders: &SaveFolders,
+    notes: &SpeakerNotes,
+) -> Result<(), String> {
     let format_error = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
-    let shelf_path = shelf.own_speaker_notes_file().map(PathBuf::from);
-    let path = shelf_path
+    let save_folders_path = save_folders.own_speaker_notes_file().map(PathBuf::from);
+    let path = save_folders_path
         .or_else(notes_file_path)
         .ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;
 

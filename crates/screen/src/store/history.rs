@@ -10,8 +10,8 @@
 use std::any::Any;
 
 use raft_play_files::digest::digest;
+use raft_play_files::save::folders::{LAST, PREVIOUS, SPARE};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
 use raft_play_files::save::{SavedRun, ron_options};
 use serde::{Deserialize, Serialize};
 

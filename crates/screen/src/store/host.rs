@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
-use raft_play_files::save::{DocumentError, Overwrite, SavedRun, Shelf};
+use raft_play_files::save::{DocumentError, Overwrite, SaveFolders, SavedRun};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::slides::PictureError;
@@ -76,7 +76,7 @@ pub trait Store {
     }
 
     /// Returns the folders of the saves, if they are on a disk.
-    fn shelf(&self) -> Option<&Shelf> {
+    fn save_folders(&self) -> Option<&SaveFolders> {
         None
     }
 
@@ -145,9 +145,9 @@ pub(super) fn write_new_export(
     Ok(store.write(&path, text, Overwrite::Ask)?)
 }
 
-/// Checks that an output may replace the file at `path`. A store without a shelf has no files on a disk.
+/// Checks that an output may replace the file at `path`. A store without folders has no files on a disk.
 pub(super) fn check_replaceable(store: &impl Store, path: &Path, kind: OutputKind) -> Result<(), FileError> {
-    if store.shelf().is_some() {
+    if store.save_folders().is_some() {
         kind.check_replaceable(path)?;
     }
     Ok(())

@@ -18,8 +18,8 @@ const LOGS_BYTES_MAX: u64 = 1 << 20;
 
 /// True if a name opens an included lecture or task, even if a save in another folder has that name.
 pub(super) fn is_included_name(store: &impl Store, name: &str) -> bool {
-    let shelf = store.shelf();
-    shelf.is_some_and(|shelf| lookup::is_included_lecture_or_task(shelf, name))
+    let save_folders = store.save_folders();
+    save_folders.is_some_and(|save_folders| lookup::is_included_lecture_or_task(save_folders, name))
 }
 
 /// Returns a name that opens the existing save `name`. Appends `.ron` if the bare name would open an
@@ -52,7 +52,7 @@ pub(super) fn resolve_included_name_or_logs_file(store: &impl Store, name: &str)
 /// save.
 fn opening_from_typed_logs_file(store: &impl Store, name: &str) -> Option<Opening> {
     let typed_path = store.path(name, "");
-    let path = store.shelf()?.file_of(typed_path.to_str()?)?;
+    let path = store.save_folders()?.file_of(typed_path.to_str()?)?;
     let text = read_text(&path, LOGS_BYTES_MAX).ok()?;
     if !is_text_of_typed_logs(&text) {
         return None;

@@ -201,8 +201,8 @@ fn resolve_save_path(store: &impl Store, folder: &Path, save_name: &str) -> Stri
 
 /// Returns a warning if the save is not in `folder`, and is only found among the recent files.
 fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Option<String> {
-    let shelf = store.shelf()?;
-    find_distant_save_warning(shelf, &resolve_save_path(store, folder, save_name))
+    let save_folders = store.save_folders()?;
+    find_distant_save_warning(save_folders, &resolve_save_path(store, folder, save_name))
 }
 
 /// Loads the save that a lecture in `folder` calls `save_name`.

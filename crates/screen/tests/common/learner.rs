@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::save::share::Begun;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
@@ -41,9 +41,10 @@ impl Learner {
     /// Starts the program with `opening`. Saves go to `folder`, and the servers' files to
     /// `data_dir`, if there is one.
     pub(crate) fn from_opening(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
-        let shelf = Shelf::new(folder, Some(folder.join("state/last.ron"))).with_own_speaker_notes_file();
+        let save_folders =
+            SaveFolders::new(folder, Some(folder.join("state/last.ron"))).with_own_speaker_notes_file();
         let files = SimulatedFiles {
-            store: shelf.clone(),
+            store: save_folders.clone(),
             host: HostKind::Inline,
             title: None,
             notes: Vec::new(),
@@ -69,7 +70,7 @@ impl Learner {
         let app = App::showing(
             opening,
             files,
-            Some(Arc::new(shelf)),
+            Some(Arc::new(save_folders)),
             data_dir.map(ClusterDataFolder::from),
             start,
         );

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
@@ -234,7 +234,7 @@ fn a_lecture_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
 
     let name = folder.join("test.md");
     let finding = |text: String| {
-        let lecture = read_file(&Shelf::new(&folder, None), name.to_str().unwrap(), &text);
+        let lecture = read_file(&SaveFolders::new(&folder, None), name.to_str().unwrap(), &text);
         lecture
             .findings
             .first()
@@ -304,7 +304,7 @@ fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
     let on_screen = present_markdown(folder.path(), &deck).app.render_slide_as_html();
     let opening = Opening::Name(folder.path().join("test.md").display().to_string());
     let files = SimulatedFiles::blank(
-        Shelf::new(folder.path(), None).with_own_speaker_notes_file(),
+        SaveFolders::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );
     let printed = handout(opening, files, "page.html").unwrap();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::{find_included_lesson_text, lecture_names};
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::app::handout::handout;
@@ -194,7 +194,7 @@ fn the_first_lecture_ends_with_all_of_figure_2_in_one_printed_text() {
 
     let folder = tempfile::tempdir().unwrap();
     let files = SimulatedFiles::blank(
-        Shelf::new(folder.path(), None).with_own_speaker_notes_file(),
+        SaveFolders::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );
     let opening = Opening::Lecture("raft-basics".to_owned(), (1, 1));

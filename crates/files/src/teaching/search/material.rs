@@ -8,7 +8,7 @@ use raft_simulator::check::Property;
 
 use super::terms::to_search_term;
 use super::{ArticleKind, SearchArticle, glossary};
-use crate::save::{shelf, topic};
+use crate::save::{folders, topic};
 use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
 use crate::teaching::slides::{INCLUDED_MARKDOWN_LECTURES, extract_slide_transcripts};
@@ -87,7 +87,7 @@ fn build_all_articles() -> Vec<SearchArticle> {
     }
 
     articles.extend(Counterexample::all_in_file_order().iter().map(build_rule_article));
-    articles.extend(shelf::shipped_names().filter_map(build_scene_article));
+    articles.extend(folders::shipped_names().filter_map(build_scene_article));
     articles
 }
 
@@ -264,7 +264,7 @@ fn build_rule_article(story: &Counterexample) -> SearchArticle {
 /// Builds the article for an included scene. Returns `None` if the scene can't be loaded, or has no
 /// description.
 fn build_scene_article(name: &'static str) -> Option<SearchArticle> {
-    let save = shelf::shipped(name)?.ok()?;
+    let save = folders::shipped(name)?.ok()?;
     let description = topic::about(name)?;
     let target = SearchTarget::Scene(name);
 

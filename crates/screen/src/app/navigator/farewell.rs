@@ -1,6 +1,6 @@
 //! Saves the user's work when the program exits, and says how to continue.
 
-use raft_play_files::save::shelf::{LAST, SPARE};
+use raft_play_files::save::folders::{LAST, SPARE};
 
 use super::Navigator;
 use crate::activity::UserActivity;

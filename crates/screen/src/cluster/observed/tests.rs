@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::Event;
 use raft_consensus::types::LogPosition;
-use raft_play_files::save::Shelf;
+use raft_play_files::save::SaveFolders;
 use raft_server::machine::KeyValue;
 use raft_server::{Client, Cluster, JournalPage};
 
@@ -215,7 +215,7 @@ fn repeated_step_is_narrated_once() {
 #[test]
 fn the_screen_offers_only_what_is_possible() {
     let files = ObservedFiles {
-        store: Shelf::here(),
+        store: SaveFolders::here(),
         farewell: String::new(),
     };
     let start = Start {

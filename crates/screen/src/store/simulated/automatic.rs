@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use raft_play_files::save::SavedRun;
-use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
+use raft_play_files::save::folders::{LAST, PREVIOUS, SPARE};
 
 use super::{SimulatedFiles, Store};
 use crate::store::error::FileError;

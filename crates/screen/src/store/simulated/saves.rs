@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use raft_consensus::Rule;
 use raft_play_files::lesson::SceneNote;
+use raft_play_files::save::folders::LAST;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::shelf::LAST;
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
@@ -228,11 +228,11 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
     }
 
     fn warning_about_name(&self, name: &str) -> Option<String> {
-        lookup::find_ambiguous_name_warning(self.store.shelf()?, name)
+        lookup::find_ambiguous_name_warning(self.store.save_folders()?, name)
     }
 
     fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
-        match self.store.shelf() {
+        match self.store.save_folders() {
             Some(folders) => lookup::find_ambiguous_scene_files(folders, lecture),
             None => Vec::new(),
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::save::share::Shared;
-use raft_play_files::save::{Shelf, UNFINISHED};
+use raft_play_files::save::{SaveFolders, UNFINISHED};
 use raft_play_files::teaching::homework::TaskText;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::Command;
@@ -31,9 +31,9 @@ impl Home {
         Self(folder)
     }
 
-    fn shelf(&self) -> Shelf {
+    fn save_folders(&self) -> SaveFolders {
         let last = self.0.path().join("state").join("last.ron");
-        Shelf::new(self.0.path(), Some(last))
+        SaveFolders::new(self.0.path(), Some(last))
     }
 
     fn path(&self, name: &str) -> String {
@@ -44,7 +44,7 @@ impl Home {
     fn start_screen(&self, opening: Opening, student: Option<&str>) -> Screen {
         let files = SimulatedFiles {
             student: student.map(str::to_owned),
-            ..SimulatedFiles::blank(self.shelf(), HostKind::Inline)
+            ..SimulatedFiles::blank(self.save_folders(), HostKind::Inline)
         };
         let start = Start {
             is_paused: true,
@@ -173,7 +173,7 @@ fn unfinished_task_survives_quitting_and_other_clusters() {
         trace_hash(&second_attempt)
     );
 
-    let rows = home.shelf().list();
+    let rows = home.save_folders().list();
     let unfinished_rows = rows.iter().filter(|row| row.name.starts_with(UNFINISHED));
     assert_eq!(unfinished_rows.count(), 2);
 }

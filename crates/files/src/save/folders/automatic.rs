@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::{EXTENSION, Overwrite, Shelf, is_path, write_text};
+use super::{EXTENSION, Overwrite, SaveFolders, is_path, write_text};
 use crate::save::{SaveError, SavedRun};
 
 /// Name of the automatic save.
@@ -16,7 +16,7 @@ pub const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
 /// Beginning of the names under which unfinished tasks are saved automatically.
 pub const UNFINISHED: &str = "unfinished-";
 
-impl Shelf {
+impl SaveFolders {
     /// Returns the file of an older automatic save such as `previous-12`, if it exists.
     pub(super) fn find_history_file(&self, name: &str) -> Option<PathBuf> {
         if !is_history_name(name) {
@@ -39,7 +39,7 @@ impl Shelf {
     }
 
     /// Returns the path of the automatic save with this name, whether it exists or not. Returns
-    /// `None` if the shelf has no folder for automatic saves.
+    /// `None` if there is no folder for automatic saves.
     pub fn automatic(&self, name: &str) -> Option<PathBuf> {
         let last_path = self.last_autosave_path()?;
         Some(last_path.with_file_name(format!("{name}.{EXTENSION}")))

@@ -7,7 +7,7 @@ use raft_play_syntax::nearest::nearest;
 
 use super::automatic::{LAST, PREVIOUS, SPARE, is_automatic, is_history_name, is_unfinished_task_name};
 use super::{
-    SAVES_FOLDER, Shelf, is_valid_save_name, list_ron_files, read_save_text, save_name_from_path,
+    SAVES_FOLDER, SaveFolders, is_valid_save_name, list_ron_files, read_save_text, save_name_from_path,
     shipped_names,
 };
 use crate::save::{BYTES_MAX, SaveError, neutralised, parse_save_header, scenes};
@@ -49,7 +49,7 @@ pub struct Listed {
     pub origin: Origin,
 }
 
-impl Shelf {
+impl SaveFolders {
     /// Lists all saves, in this order: automatic saves, recent files in other folders, built-in
     /// scenes, local files, and older files in other folders. A local file replaces the scene with
     /// the same name.
@@ -215,7 +215,7 @@ impl Shelf {
     }
 }
 
-/// Collects the entries of [`Shelf::list`], and limits the bytes that are read for their titles.
+/// Collects the entries of [`SaveFolders::list`], and limits the bytes that are read for their titles.
 struct SaveListBuilder {
     entries: Vec<Listed>,
     /// Total size of the files that may still be read for their titles, in bytes.

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use super::{Shelf, is_automatic, is_path, read_save_text, shipped_text};
+use super::{SaveFolders, is_automatic, is_path, read_save_text, shipped_text};
 use crate::save::{SaveError, SavedRun};
 
-impl Shelf {
+impl SaveFolders {
     /// Fails if `name` is neither a path nor the name of a save. Does not load the save.
     ///
     /// The error suggests the most similar name among the saves and `extra_suggestions`.
@@ -23,7 +23,7 @@ impl Shelf {
         SavedRun::parse_without_size_limit(text, name, self.machine_vtable)
     }
 
-    /// Reads the text at `path`, within the shelf's size limit.
+    /// Reads the text at `path`, within the size limit for saves.
     ///
     /// A pipe can be read only once. So callers keep the text, and pass it to [`Self::parse_piped_save`].
     pub fn read_piped_save_text(&self, path: &str) -> Result<String, SaveError> {

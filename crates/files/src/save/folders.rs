@@ -63,19 +63,19 @@ const NAME_MAX: usize = 64;
 
 /// Locations of the user's saves.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shelf {
+pub struct SaveFolders {
     folder: PathBuf,
     /// The automatic save of the key-value store.
     last: Option<PathBuf>,
     bytes_max: u64,
-    /// The state machine of all saves that the shelf reads and writes.
+    /// The state machine of all saves in these folders.
     machine_vtable: &'static MachineVtable,
     /// The file for a lecture's speaker notes. `None` means the user's, which `raft-play notes` reads.
     speaker_notes_file: Option<PathBuf>,
 }
 
-impl Shelf {
-    /// Creates a shelf for `folder` and its subfolder `saves`. `last` is the path of the automatic
+impl SaveFolders {
+    /// Keeps saves in `folder` and its subfolder `saves`. `last` is the path of the automatic
     /// save.
     pub fn new(folder: impl Into<PathBuf>, last: Option<PathBuf>) -> Self {
         Self {
@@ -98,7 +98,7 @@ impl Shelf {
         self.bytes_max
     }
 
-    /// Creates a shelf for the current directory, with the automatic saves of this user.
+    /// Returns the current directory, with the automatic saves of this user.
     pub fn here() -> Self {
         Self::new(std::env::current_dir().unwrap_or_default(), last_path())
     }
@@ -252,7 +252,7 @@ impl Shelf {
         }
     }
 
-    /// Converts a save to a run of this shelf's state machine.
+    /// Converts a save to a run of the state machine of these folders.
     fn run_from_save(&self, save: &Save) -> SavedRun {
         SavedRun::from(save.clone()).with_machine_vtable(self.machine_vtable)
     }

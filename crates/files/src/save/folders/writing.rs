@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use super::Shelf;
+use super::SaveFolders;
 use crate::save::output::{OutputKind, is_stream};
 use crate::save::place::{RealFolder, put};
 use crate::save::{BYTES_MAX, Save, SaveError, SavedRun, text_of};
@@ -18,7 +18,7 @@ pub enum Overwrite {
     Replace,
 }
 
-impl Shelf {
+impl SaveFolders {
     /// Writes a save with its past. Replaces only a file that is empty, or a save that raft-play wrote.
     ///
     /// # Errors
@@ -31,7 +31,7 @@ impl Shelf {
         write_text(path, &self.render_run(run)?, overwrite)
     }
 
-    /// Serializes a run. Fails if this shelf could not load it again, because it is too large or
+    /// Serializes a run. Fails if it could not be loaded again, because it is too large or
     /// has another state machine.
     pub(super) fn render_run(&self, run: &SavedRun) -> Result<String, SaveError> {
         self.machine_vtable

@@ -1,10 +1,10 @@
-//! Lets a shelf keep the speaker notes of its lectures away from the user's.
+//! Lets a test keep the speaker notes of its lectures away from the user's.
 
 use std::path::Path;
 
-use super::Shelf;
+use super::SaveFolders;
 
-impl Shelf {
+impl SaveFolders {
     /// Returns the file that [`Self::with_own_speaker_notes_file`] has chosen.
     pub fn own_speaker_notes_file(&self) -> Option<&Path> {
         self.speaker_notes_file.as_deref()
