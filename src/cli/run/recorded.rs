@@ -35,7 +35,7 @@ pub(super) fn print_recording(
         path: path.to_owned(),
         problem,
     })?;
-    let mut world = raft_play_screen::cluster::observed::ObservedWorld::from_recording(recording, true);
+    let mut world = raft_play_screen::cluster::observed::ObservedWorld::recorded(recording);
     print_all_events(&mut world, args.story, out)?;
 
     let cluster = world.snapshot();

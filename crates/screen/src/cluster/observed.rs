@@ -58,11 +58,6 @@ pub struct ObservedWorld {
 impl ObservedWorld {
     /// Shows a recording.
     pub fn recorded(recorded: Vec<Observation>) -> Self {
-        Self::from_recording(recorded, false)
-    }
-
-    /// Shows a recording. If `is_printed`, the story keeps the released notation that `run` prints.
-    pub fn from_recording(recorded: Vec<Observation>, is_printed: bool) -> Self {
         let known_until = recorded.last().map(|last| last.at).unwrap_or_default();
         let mut world = Self {
             recorded,
@@ -72,7 +67,6 @@ impl ObservedWorld {
             lines: Vec::new(),
             work: None,
         };
-        world.view.is_printed = is_printed;
         world.advance_until_members_known();
         world
     }

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use raft_consensus::Event;
 use raft_consensus::types::{
-    Configuration, Entries, Envelope, LogPosition, NodeId, Payload, ProposalId, SessionId, Term,
+    Configuration, Entries, Envelope, LogPosition, NodeId, Payload, ProposalId, Term,
 };
 use raft_server::machine::{Inspect, readable};
 
@@ -53,12 +53,6 @@ pub(crate) struct Wording<'a> {
     pub(super) describe_command: fn(&[u8]) -> String,
     /// Knows which configuration each membership change has replaced.
     memory: &'a NarratorMemory,
-    /// True for the Story, and false for the output of `run`, whose released wording must not
-    /// change. For example, the Story names a no-op by its index and term.
-    pub(super) is_for_story: bool,
-    /// True if members, sessions and reads are described in words. The released output of `run`
-    /// uses a compact notation instead, such as `{1 2}` and `s4#1`.
-    pub(super) prefers_words_to_notation: bool,
 }
 
 impl<'a> Wording<'a> {
@@ -72,25 +66,17 @@ impl<'a> Wording<'a> {
     pub(super) fn describe_payload(self, payload: &Payload) -> String {
         let format_command =
             |command: &[u8]| self.machine_vtable.abbreviated((self.describe_command)(command));
-        let description = if self.prefers_words_to_notation {
-            format_entry_content(payload, self.names, format_command)
-        } else {
-            payload.brief(format_command)
-        };
+        let description = format_entry_content(payload, self.names, format_command);
         self.shorten_to_label(&description)
     }
 
-    /// Describes a membership change, e.g. `add S3`. The compact notation lists the new members.
+    /// Describes a membership change, e.g. `add S3`.
     pub(super) fn describe_membership_change(
         self,
         before: Option<&Configuration>,
         after: &Configuration,
     ) -> String {
-        if self.prefers_words_to_notation {
-            format_membership_change(before, after, self.names)
-        } else {
-            self.names.format_configuration(after)
-        }
+        format_membership_change(before, after, self.names)
     }
 
     /// Like [`describe_membership_change`](Self::describe_membership_change), for the log entry at
@@ -101,16 +87,6 @@ impl<'a> Wording<'a> {
         after: &Configuration,
     ) -> String {
         self.describe_membership_change(self.memory.configuration_before_change(position), after)
-    }
-
-    /// Formats a session's ID to follow the word "session": `4`, or `s4` in the compact notation.
-    /// In a sentence, `s4` would look like a server.
-    pub(super) fn format_session_id(self, id: SessionId) -> String {
-        if self.prefers_words_to_notation {
-            id.number().to_string()
-        } else {
-            id.to_string()
-        }
     }
 
     /// Shortens a command or an answer to fit into a sentence. A custom machine gets more room.
@@ -144,8 +120,6 @@ pub struct Narrator {
     /// Shared with the facts of all lines.
     names: Arc<ServerNames>,
     memory: NarratorMemory,
-    /// See [`enable_compact_notation`].
-    keeps_notation: bool,
     /// Only the Story needs causes, so [`tell`](Self::tell) does not keep them up to date.
     causes: CauseTracker,
     /// Like `causes`, this is only for the Story.
@@ -165,7 +139,6 @@ impl Narrator {
             machine_vtable: MachineVtable::key_value(),
             names: Arc::default(),
             memory: NarratorMemory::default(),
-            keeps_notation: false,
             causes: CauseTracker::default(),
             vanishing: VanishingEntries::default(),
             lifelines: Arc::default(),
@@ -227,7 +200,7 @@ impl Narrator {
     /// important. Must be called for every record in order, because later lines depend on earlier
     /// records.
     pub fn tell(&mut self, record: &Record) -> Option<StoryLine> {
-        let draft = self.draft_line(record, self.wording_for_run_output());
+        let draft = self.draft_line(record, self.wording());
         self.memory.update_from_record(record);
         draft.map(|draft| draft.into_story_line(record))
     }
@@ -235,35 +208,23 @@ impl Narrator {
     /// Describes a command that was given to real servers, and does not expect its effect: they can
     /// refuse the command, and other clients give commands, too.
     pub fn tell_command(&self, record: &Record) -> Option<StoryLine> {
-        let draft = self.draft_line(record, self.wording_for_run_output())?;
+        let draft = self.draft_line(record, self.wording())?;
         Some(draft.into_story_line(record))
     }
 
-    /// Returns the wording of [`tell`](Self::tell), which the released output of `run` must keep.
-    fn wording_for_run_output(&self) -> Wording<'_> {
+    fn wording(&self) -> Wording<'_> {
         Wording {
             names: &self.names,
             machine_vtable: self.machine_vtable,
             describe_command: self.describe,
             memory: &self.memory,
-            is_for_story: false,
-            prefers_words_to_notation: false,
-        }
-    }
-
-    /// Returns the wording of the Story, which prefers words to the compact notation.
-    fn story_wording(&self) -> Wording<'_> {
-        Wording {
-            is_for_story: true,
-            prefers_words_to_notation: !self.keeps_notation,
-            ..self.wording_for_run_output()
         }
     }
 
     fn event_translator(&self) -> StoryEventTranslator<'_> {
         StoryEventTranslator {
             memory: &self.memory,
-            wording: self.story_wording(),
+            wording: self.wording(),
         }
     }
 
@@ -295,8 +256,7 @@ impl Narrator {
                     answer,
                 ));
             }
-            let answer =
-                story_events::translate_client_answer(&self.memory, self.story_wording(), *node, answer);
+            let answer = story_events::translate_client_answer(&self.memory, self.wording(), *node, answer);
             request_answer = Some((*proposal, answer));
         }
 
@@ -365,13 +325,13 @@ impl Narrator {
 
     /// Drafts the Story's line for a record, or returns `None` if the record is routine.
     fn draft_line_unless_routine(&self, record: &Record) -> Option<LineDraft> {
-        let draft = self.draft_line(record, self.story_wording())?;
+        let draft = self.draft_line(record, self.wording())?;
         let draft = draft.adjust_for_disabled_rules(self.memory.rules());
 
         if let TraceEvent::Delivered { envelope, .. } = &record.what
             && decision::extract_late_append_decision(&self.memory, envelope).is_some()
         {
-            return Some(replication::describe_late_append(self.story_wording(), envelope));
+            return Some(replication::describe_late_append(self.wording(), envelope));
         }
 
         if let TraceEvent::Lost { message, .. } = &record.what
@@ -412,7 +372,7 @@ impl Narrator {
             return None;
         }
 
-        let draft = self.draft_line(record, self.story_wording())?;
+        let draft = self.draft_line(record, self.wording())?;
         let draft = draft.adjust_for_disabled_rules(self.memory.rules());
         Some(InterpretedLine {
             unseen_values: draft.unseen_facts().to_vec(),
@@ -504,13 +464,6 @@ impl Narrator {
             }
             TraceEvent::Printed { node, text } => Some(fault::describe_program_output(name(node), text)),
         }
-    }
-
-    /// Makes the Story write members and sessions in the compact notation that `run` prints for a
-    /// recording, such as `{1 2}` and `s4#1`.
-    #[doc(hidden)]
-    pub const fn enable_compact_notation(&mut self) {
-        self.keeps_notation = true;
     }
 
     /// Like [`Narrator::tell_command`], but also returns the facts of the line.

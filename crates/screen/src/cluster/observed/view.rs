@@ -60,8 +60,6 @@ pub struct ObservedView {
     pub(super) nodes: BTreeMap<NodeId, NodeView>,
     pub(super) incarnations: BTreeMap<NodeId, Incarnation>,
     pub(super) narrator: Narrator,
-    /// True if its lines are printed, and so must keep their released notation.
-    pub(super) is_printed: bool,
     /// Created with the first known state.
     pub(super) checker: Option<Checker>,
     /// True if the order of events on different servers is certain.
@@ -94,7 +92,6 @@ impl ObservedView {
             nodes: BTreeMap::new(),
             incarnations: BTreeMap::new(),
             narrator: Narrator::new(KeyValue::describe),
-            is_printed: false,
             checker: None,
             has_order: true,
             violated_properties: BTreeSet::new(),
@@ -242,10 +239,6 @@ impl ObservedView {
 
     /// Returns the story lines for an event of the current observation.
     fn narrate_event(&mut self, event: TraceEvent) -> Vec<NarratedLine> {
-        if self.is_printed {
-            self.narrator.enable_compact_notation();
-        }
-
         let record = self.to_trace_record(event);
         self.narrator.narrate_records(&[record], &[])
     }

@@ -26,22 +26,22 @@ pub(crate) fn describe_applied_entry(
     // Session events, and commands that a session keeps from executing, have special texts.
     match (execution, payload) {
         (Execution::Opened(session_id), _) => {
-            return session::describe_session_opened(wording, server, index, *session_id);
+            return session::describe_session_opened(server, index, *session_id);
         }
         (Execution::Closed(session_id), _) => {
-            return session::describe_session_closed(wording, server, index, *session_id);
+            return session::describe_session_closed(server, index, *session_id);
         }
         (Execution::Expired(session_ids), _) => {
-            return session::describe_sessions_expired(wording, memory, server, index, session_ids);
+            return session::describe_sessions_expired(memory, server, index, session_ids);
         }
         (Execution::Refused(_), Payload::CloseSession(session_id)) => {
-            return session::describe_close_of_unknown_session(wording, server, index, *session_id);
+            return session::describe_close_of_unknown_session(server, index, *session_id);
         }
         (Execution::Repeated(answer), Payload::SessionCommand(command)) => {
             return session::describe_duplicate_command(wording, server, index, command, answer);
         }
         (Execution::Refused(reason), Payload::SessionCommand(command)) => {
-            return session::describe_refused_command(memory, wording, server, index, command, *reason);
+            return session::describe_refused_command(memory, server, index, command, *reason);
         }
         (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
         }
@@ -137,16 +137,12 @@ pub(crate) fn describe_client_answer(
         | ClientAnswer::ChangeRefused(_)
         | ClientAnswer::TransferStarted
         | ClientAnswer::TransferRefused(_) => None,
-        ClientAnswer::SessionOpened(session_id) => Some(session::describe_session_opened_answer(
-            wording,
-            server,
-            *session_id,
-        )),
-        ClientAnswer::SessionClosed(session_id) => Some(session::describe_session_closed_answer(
-            wording,
-            server,
-            *session_id,
-        )),
+        ClientAnswer::SessionOpened(session_id) => {
+            Some(session::describe_session_opened_answer(server, *session_id))
+        }
+        ClientAnswer::SessionClosed(session_id) => {
+            Some(session::describe_session_closed_answer(server, *session_id))
+        }
         ClientAnswer::SessionRefused { index, reason } => {
             Some(session::describe_session_refusal_answer(server, *index, *reason))
         }

@@ -38,9 +38,7 @@ pub(crate) fn describe_command(
         Command::OpenSession { to, timeout_ms } => {
             session::describe_open_request(optional_name(to), *timeout_ms)
         }
-        Command::CloseSession { to, session } => {
-            session::describe_close_request(wording, optional_name(to), *session)
-        }
+        Command::CloseSession { to, session } => session::describe_close_request(optional_name(to), *session),
         Command::ProposeIn {
             to,
             session,
@@ -80,7 +78,7 @@ pub(crate) fn describe_command(
         Command::MendOneWay { from, to } => describe_link_action("restore", name(from), "→", name(to)),
         Command::Heal => describe_connectivity_change(None, "you heal the network".to_owned()),
         Command::Link { from, to, settings } => {
-            describe_link_settings(wording, optional_name(from), optional_name(to), settings)
+            describe_link_settings(optional_name(from), optional_name(to), settings)
         }
         Command::Gossip(switch) => gossip::describe_gossip_switch(*switch),
         Command::GossipNow(node) => gossip::describe_forced_gossip(name(node)),
@@ -731,9 +729,8 @@ fn describe_connectivity_change(node: Option<ServerName<'_>>, text: String) -> L
         )
 }
 
-/// Returns e.g. the line `you set S1 → S2: 30 % of messages lost`. `None` means all servers.
+/// Returns e.g. the line `you set S1 → S2: 30 % lost`. `None` means all servers.
 fn describe_link_settings(
-    wording: Wording<'_>,
     from: Option<ServerName<'_>>,
     to: Option<ServerName<'_>>,
     settings: &LinkSettings,
@@ -747,11 +744,7 @@ fn describe_link_settings(
 
     let summary = summarize_link_faults(settings, "of messages lost");
     // The Story is narrow. With the full phrase, it would end before the word `lost`.
-    let short_summary = if wording.is_for_story {
-        summarize_link_faults(settings, "lost")
-    } else {
-        summary.clone()
-    };
+    let short_summary = summarize_link_faults(settings, "lost");
 
     LineDraft::new_user_action(from, format!("you set {links}: {short_summary}"))
         .with_long_form(format!("you set {links}: {summary}"))

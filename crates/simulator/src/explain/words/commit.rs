@@ -1,11 +1,11 @@
 //! Texts for committing entries (§5.3, §5.4.2).
 
 use raft_consensus::Rule;
-use raft_consensus::types::{Entry, LogIndex, LogPosition, Term};
+use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload, Term};
 
 use super::format_servers_or_count;
 use super::line_draft::LineDraft;
-use super::naming::{format_log_range, format_range_briefly, is_named_by_term};
+use super::naming::{format_log_range, format_range_briefly};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::phrases::format_entry_range;
@@ -152,7 +152,7 @@ pub(crate) fn describe_withheld_commit(
     let long_name = format_log_range(memory, wording, leader.id, index, index);
     let short_name = match memory.entry(leader.id, index) {
         // The sentence states the term, so the name of a no-op must not repeat it.
-        Some(entry) if is_named_by_term(wording, entry) => format_entry_range(index, index),
+        Some(entry) if entry.payload == Payload::Noop => format_entry_range(index, index),
         entry => format_range_briefly(wording, index, index, entry),
     };
 

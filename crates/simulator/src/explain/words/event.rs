@@ -85,9 +85,7 @@ fn draft_event_line(
         Event::PreVoteCounted { from, verdict, tally } => {
             protection::describe_pre_vote_counted(server, name(from), *verdict, tally)
         }
-        Event::Stayed { reason } => {
-            protection::describe_timeout_without_election(memory, wording, server, *reason)
-        }
+        Event::Stayed { reason } => protection::describe_timeout_without_election(memory, server, *reason),
         Event::LostQuorum { heard } => protection::describe_quorum_lost(server, heard),
         Event::TransferStarted {
             target,
@@ -192,12 +190,8 @@ fn draft_event_line(
         } => forwarding::describe_abandoned_requests(server, *requests, *commit, *is_removed),
         Event::Stamped { index, time } => session::describe_timestamp_appended(server, *index, *time),
         Event::ReadAppended { index } => reads::describe_read_entry_appended(server, *index),
-        Event::ReadWaits { round, index } => {
-            reads::describe_waiting_read(memory, wording, server, *round, *index)
-        }
-        Event::RoundConfirmed { round, by } => {
-            reads::describe_leadership_confirmed(wording, server, *round, by)
-        }
+        Event::ReadWaits { index, .. } => reads::describe_waiting_read(memory, server, *index),
+        Event::RoundConfirmed { by, .. } => reads::describe_leadership_confirmed(server, by),
         Event::ReadConfirmed { index } => reads::describe_read_index_confirmed(server, *index),
         Event::ReadByLease { index, left_nanos } => reads::describe_lease_read(server, *index, *left_nanos),
         Event::NoLease => reads::describe_missing_lease(server),
@@ -205,7 +199,7 @@ fn draft_event_line(
         Event::WaitingReadsRefused { count } => reads::describe_waiting_reads_refused(server, *count),
         Event::ChangeRefused { reason } => membership::describe_change_refused(server, *reason),
         Event::ConfigurationChanged { before, after } => {
-            membership::describe_configuration_changed(wording, server, before, after)
+            membership::describe_configuration_changed(server, before, after)
         }
         Event::RemovedItself { index } => membership::describe_step_down_as_non_voter(server, *index),
         Event::CaughtUp {

@@ -306,7 +306,7 @@ pub(crate) fn describe_violation(wording: Wording<'_>, property_name: &str, deta
     }
 
     // The check counts one vote per voter and term, but the leader has counted all that it got.
-    if wording.is_for_story && property == Some(Property::ElectedByMajority) {
+    if property == Some(Property::ElectedByMajority) {
         detail.push_str(", not counting second votes");
     }
 

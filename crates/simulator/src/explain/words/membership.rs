@@ -36,8 +36,7 @@ pub(crate) fn describe_configuration_appended(
     let required_majorities = format_required_majorities(leader.names, after);
     let members = format_members_with_roles(leader.names, after);
     let change = wording.describe_membership_change(Some(before), after);
-    let before = format_configuration(wording, before);
-    let after = format_configuration(wording, after);
+    let before = format_members_with_roles(leader.names, before);
 
     LineDraft::new_milestone(leader, format!("{leader} appends entry {index}: {change}"))
         .with_long_form(format!(
@@ -45,22 +44,13 @@ pub(crate) fn describe_configuration_appended(
         ))
         .with_breakable_rule(Rule::ConfigurationAtAppend)
         .with_fact(format!("before: {before}"))
-        .with_fact(format!("from now on: {after}"))
+        .with_fact(format!("from now on: {members}"))
         .with_fact(justification)
         .with_fact(format!("needed: {required_majorities}"))
         .with_counterfactual(
             "If it is truncated before it is committed, the previous configuration is valid again.",
         )
         .with_entry_index(index)
-}
-
-/// Formats a configuration in the style of `wording`: `voters S1 S2 S3` or `{1 2 3}`.
-fn format_configuration(wording: Wording<'_>, configuration: &Configuration) -> String {
-    if wording.prefers_words_to_notation {
-        format_members_with_roles(wording.names, configuration)
-    } else {
-        wording.names.format_configuration(configuration)
-    }
 }
 
 /// Returns e.g. `voters S1 S2, and non-voting S3`, or `old voters S1 S2 and new voters S2 S3`.
@@ -101,7 +91,6 @@ pub(crate) fn format_required_majorities(names: &ServerNames, configuration: &Co
 
 /// Describes that a follower switched to another configuration: `S2 changes its list of members`.
 pub(crate) fn describe_configuration_changed(
-    wording: Wording<'_>,
     server: ServerName<'_>,
     before: &Configuration,
     after: &Configuration,
@@ -116,14 +105,9 @@ pub(crate) fn describe_configuration_changed(
 
     let required_majorities = format_required_majorities(server.names, after);
     let members = format_members_with_roles(server.names, after);
-    let before = format_configuration(wording, before);
-    let short = if wording.prefers_words_to_notation {
-        format!("{server} changes its list of members")
-    } else {
-        format!("{server} uses {} now", format_configuration(wording, after))
-    };
+    let before = format_members_with_roles(server.names, before);
 
-    LineDraft::new_step(server, short)
+    LineDraft::new_step(server, format!("{server} changes its list of members"))
         .with_long_form(format!(
             "{server} now uses the configuration with {members}. It is {new_status}"
         ))

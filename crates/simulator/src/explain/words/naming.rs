@@ -24,11 +24,6 @@ fn format_payload(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> Strin
     }
 }
 
-/// Returns true if `entry` is a no-op that `wording` calls e.g. `entry 3 (term 4)`, not `no-op`.
-pub(crate) fn is_named_by_term(wording: Wording<'_>, entry: &Entry) -> bool {
-    wording.is_for_story && entry.payload == Payload::Noop
-}
-
 /// Names a range of entries by index and term: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.
 pub fn format_range_with_terms(first: LogPosition, last: LogPosition) -> String {
     let range = format_entry_range(first.index, last.index);
@@ -42,7 +37,7 @@ pub fn format_range_with_terms(first: LogPosition, last: LogPosition) -> String 
 /// Labels an entry for the rows of the Story, e.g. with `x=4`, or `entry 3 (term 4)` for a no-op.
 pub(crate) fn label_log_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> LabelledLogEntry {
     let position = LogPosition::new(index, entry.term);
-    let is_empty = is_named_by_term(wording, entry);
+    let is_empty = entry.payload == Payload::Noop;
     let name = if is_empty {
         format_range_with_terms(position, position)
     } else {
@@ -80,7 +75,7 @@ pub(crate) fn format_range_with_commands<'e>(
     };
 
     // No-ops have no command to show, so name their terms.
-    if shown_entries.iter().all(|entry| is_named_by_term(wording, entry)) {
+    if shown_entries.iter().all(|entry| entry.payload == Payload::Noop) {
         let first_term = shown_entries[0].term;
         let last_term = shown_entries[shown_entries.len() - 1].term;
         return format_range_with_terms(
@@ -92,7 +87,7 @@ pub(crate) fn format_range_with_commands<'e>(
     // `None` marks a gap: a no-op next to commands, or the middle of a long range.
     let mut commands: Vec<Option<String>> = Vec::new();
     for (entry, index) in shown_entries.into_iter().zip(shown_indices) {
-        if is_named_by_term(wording, entry) {
+        if entry.payload == Payload::Noop {
             commands.push(None);
         } else {
             commands.push(Some(format_payload(wording, index, entry)));
@@ -143,7 +138,7 @@ pub(crate) fn format_range_briefly(
     }
 
     match entry {
-        Some(entry) if is_named_by_term(wording, entry) => format!("entry {last} (t{})", entry.term),
+        Some(entry) if entry.payload == Payload::Noop => format!("entry {last} (t{})", entry.term),
         Some(entry) => format_payload(wording, last, entry),
         None => format_entry_range(last, last),
     }
@@ -151,14 +146,10 @@ pub(crate) fn format_range_briefly(
 
 /// Formats the answer that a client gets for `entry`.
 ///
-/// A server answers a membership change with the IDs of the members. That answer becomes `ok` if
-/// `wording` avoids notation, and otherwise gets the custom server names, if there are any.
+/// A server answers a membership change with the IDs of the members. That answer becomes `ok`.
 pub(crate) fn format_answer_to_entry(wording: Wording<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
     match entry.map(|entry| &entry.payload) {
-        Some(Payload::Configuration(_)) if wording.prefers_words_to_notation => "ok".to_owned(),
-        Some(Payload::Configuration(configuration)) if !wording.names.is_empty() => {
-            wording.names.format_configuration(configuration)
-        }
+        Some(Payload::Configuration(_)) => "ok".to_owned(),
         Some(payload) => format_answer_to_payload(wording, payload, answer),
         None => wording.machine_vtable.answer_text(answer),
     }

@@ -9,7 +9,6 @@ use super::line_draft::LineDraft;
 use super::membership::format_required_majorities;
 use super::{format_nanos, format_servers_or_count, format_voter_count};
 use crate::explain::memory::NarratorMemory;
-use crate::explain::narrator::Wording;
 use crate::explain::phrases::choose_form;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
@@ -230,7 +229,6 @@ fn describe_non_voter_timeout(memory: &NarratorMemory, server: ServerName<'_>) -
 /// Describes an expired election timer that starts no election: `S2 waits: it hears a leader`.
 pub(crate) fn describe_timeout_without_election(
     memory: &NarratorMemory,
-    wording: Wording<'_>,
     server: ServerName<'_>,
     blocker: Quiet,
 ) -> LineDraft {
@@ -245,7 +243,7 @@ pub(crate) fn describe_timeout_without_election(
     let explanation = explain_election_blocker(server, blocker);
     let summary = match blocker {
         // That leader may have stopped since.
-        Quiet::HeardLeader { .. } if wording.is_for_story => "it just heard a leader".to_owned(),
+        Quiet::HeardLeader { .. } => "it just heard a leader".to_owned(),
         _ => summarize_election_blocker(blocker),
     };
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::types::{LogIndex, NodeId, Round};
+use raft_consensus::types::{LogIndex, NodeId};
 use raft_consensus::{ProposalRefusal, Rule};
 
 use super::forwarding::format_refusal_reason;
@@ -31,9 +31,7 @@ pub(crate) fn describe_read_entry_appended(leader: ServerName<'_>, index: LogInd
 /// `read_index` is `None` if the leader has not committed an entry of its term yet.
 pub(crate) fn describe_waiting_read(
     memory: &NarratorMemory,
-    wording: Wording<'_>,
     leader: ServerName<'_>,
-    round: Round,
     read_index: Option<LogIndex>,
 ) -> LineDraft {
     let checks_quorum = memory.keeps_rule(Rule::ReadIndexQuorum);
@@ -43,41 +41,23 @@ pub(crate) fn describe_waiting_read(
                 "{leader} delays a read until it has committed an entry of its own term"
             ))
             .with_breakable_rule(Rule::NoopBeforeReads),
-        Some(read_index) if checks_quorum => describe_leadership_check(wording, leader, round, read_index),
+        Some(read_index) if checks_quorum => describe_leadership_check(leader, read_index),
         Some(read_index) => describe_skipped_leadership_check(leader, read_index),
     };
     if !checks_quorum {
         return draft;
     }
 
-    let awaited_round = if wording.prefers_words_to_notation {
-        "the next round".to_owned()
-    } else {
-        round.to_string()
-    };
-
     draft
-        .with_fact(format!("the read waits for {awaited_round} of heartbeats"))
+        .with_fact("the read waits for the next round of heartbeats".to_owned())
         .with_counterfactual(
             "Without this, a leader that was deposed without noticing would return old data.",
         )
 }
 
 /// Describes the heartbeats that a leader sends for a read: `S1 checks that it still leads`.
-fn describe_leadership_check(
-    wording: Wording<'_>,
-    leader: ServerName<'_>,
-    round: Round,
-    read_index: LogIndex,
-) -> LineDraft {
-    let long = if wording.prefers_words_to_notation {
-        format!("{leader} asks the others if it still leads, before it answers the read")
-    } else {
-        format!(
-            "{leader} asks if it still leads, to answer a read ({round}): it sends a \
-            round of heartbeats"
-        )
-    };
+fn describe_leadership_check(leader: ServerName<'_>, read_index: LogIndex) -> LineDraft {
+    let long = format!("{leader} asks the others if it still leads, before it answers the read");
 
     LineDraft::new_step(leader, format!("{leader} checks that it still leads"))
         .with_long_form(long)
@@ -100,31 +80,16 @@ fn describe_skipped_leadership_check(leader: ServerName<'_>, read_index: LogInde
 
 /// Describes that a majority answered the heartbeats for a read: `S1 confirms that it still leads`.
 pub(crate) fn describe_leadership_confirmed(
-    wording: Wording<'_>,
     leader: ServerName<'_>,
-    round: Round,
     responders: &BTreeSet<NodeId>,
 ) -> LineDraft {
     let responders = format_servers_or_count(leader.names, responders);
-    let (long, heartbeats_phrase) = if wording.prefers_words_to_notation {
-        (
-            format!("{responders} confirm that {leader} was still the leader when the read arrived"),
-            "the heartbeats were".to_owned(),
-        )
-    } else {
-        (
-            format!(
-                "{leader} was still the leader when {round} began, which is when it sent \
-                heartbeats for a read: {responders} confirm it"
-            ),
-            round.to_string(),
-        )
-    };
+    let long = format!("{responders} confirm that {leader} was still the leader when the read arrived");
 
     LineDraft::new_step(leader, format!("{leader} confirms that it still leads"))
         .with_long_form(long)
         .with_breakable_rule(Rule::ReadIndexQuorum)
-        .with_fact(format!("{heartbeats_phrase} answered by: {responders}"))
+        .with_fact(format!("the heartbeats were answered by: {responders}"))
         .with_counterfactual(
             "If a newer leader existed, one of these servers would have replied with a higher term.",
         )

@@ -107,11 +107,8 @@ pub(crate) fn describe_follower_append(
     first: LogIndex,
     last: LogIndex,
 ) -> LineDraft {
-    // The Story always names the commands. The output of `run` does so only for a single entry.
-    let shows_commands = first == last || wording.is_for_story;
     let range = if let Some(envelope) = &memory.node(follower.id).last_received
         && let Message::AppendEntries(request) = &envelope.message
-        && shows_commands
     {
         format_range_with_commands(wording, (first, last), |index| request.entries.entry(index))
     } else {

@@ -31,12 +31,8 @@ pub(crate) fn describe_open_request(target: Option<ServerName<'_>>, timeout_ms: 
 }
 
 /// Returns e.g. the line `you close session 4 at S1`.
-pub(crate) fn describe_close_request(
-    wording: Wording<'_>,
-    target: Option<ServerName<'_>>,
-    session: SessionId,
-) -> LineDraft {
-    let session = wording.format_session_id(session);
+pub(crate) fn describe_close_request(target: Option<ServerName<'_>>, session: SessionId) -> LineDraft {
+    let session = session.number();
     let short = format!("you close session {session} {}", format_destination(target));
     LineDraft::new_user_action(target, short)
         .with_reason(
@@ -59,23 +55,13 @@ pub(crate) fn describe_session_proposal(
 ) -> LineDraft {
     let command_label = wording.describe_typed_command(command);
     let serial = serial.map_or_else(String::new, |serial| serial.to_string());
-    let session = wording.format_session_id(session);
+    let session = session.number();
 
-    let draft = if wording.prefers_words_to_notation {
-        LineDraft::new_user_action(target, format!("you send {command_label} in session {session}"))
-            .with_long_form(format!(
-                "you send {command_label} as command {serial} of session {session}, {}",
-                format_destination(target)
-            ))
-    } else {
-        LineDraft::new_user_action(
-            target,
-            format!(
-                "you propose {session}{serial} {command_label} {}",
-                format_destination(target)
-            ),
-        )
-    };
+    let draft = LineDraft::new_user_action(target, format!("you send {command_label} in session {session}"))
+        .with_long_form(format!(
+            "you send {command_label} as command {serial} of session {session}, {}",
+            format_destination(target)
+        ));
 
     draft
         .with_reason_premises(&[Rule::SessionSerialCheck])
@@ -139,12 +125,11 @@ pub(crate) fn describe_timestamp_appended(
 
 /// Returns e.g. the line `S1 applies entry 4: session 4 is open`.
 pub(crate) fn describe_session_opened(
-    wording: Wording<'_>,
     server: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.format_session_id(session);
+    let session = session.number();
     let short = format!("{server} applies entry {index}: session {session} is open");
     LineDraft::new_routine(server, short)
         .with_reason("A session is part of the replicated state", "thesis §6.3")
@@ -154,12 +139,11 @@ pub(crate) fn describe_session_opened(
 
 /// Returns e.g. the line `S1 applies entry 9: session 4 is closed`.
 pub(crate) fn describe_session_closed(
-    wording: Wording<'_>,
     server: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.format_session_id(session);
+    let session = session.number();
     let short = format!("{server} applies entry {index}: session {session} is closed");
     LineDraft::new_routine(server, short)
         .with_reason("A session is part of the replicated state", "thesis §6.3")
@@ -174,13 +158,12 @@ pub(crate) fn describe_session_closed(
 ///
 /// All servers expire a session at the same entry, so the line is routine except on the leader.
 pub(crate) fn describe_sessions_expired(
-    wording: Wording<'_>,
     memory: &NarratorMemory,
     server: ServerName<'_>,
     index: LogIndex,
     sessions: &[SessionId],
 ) -> LineDraft {
-    let session_ids: Vec<String> = sessions.iter().map(|id| wording.format_session_id(*id)).collect();
+    let session_ids: Vec<String> = sessions.iter().map(|id| id.number().to_string()).collect();
     let id_list = session_ids.join(" ");
     let short = if sessions.len() == 1 {
         format!("session {id_list} has expired")
@@ -209,12 +192,11 @@ pub(crate) fn describe_sessions_expired(
 
 /// Returns e.g. the line `S1 applies entry 9: session 4 was not open`.
 pub(crate) fn describe_close_of_unknown_session(
-    wording: Wording<'_>,
     server: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.format_session_id(session);
+    let session = session.number();
     let short = format!("{server} applies entry {index}: session {session} was not open");
     LineDraft::new_routine(server, short)
         .with_reason("A session is part of the replicated state", "thesis §6.3")
@@ -230,7 +212,7 @@ pub(crate) fn describe_duplicate_command(
     request: &SessionCommand,
     stored_answer: &[u8],
 ) -> LineDraft {
-    let command_id = format_command_id(wording, request);
+    let command_id = format!("command {}", request.serial);
     let command_label = wording.describe_payload(&Payload::Command(request.command.clone()));
 
     LineDraft::new_step(server, format!("{server} already executed {command_id}"))
@@ -242,7 +224,7 @@ pub(crate) fn describe_duplicate_command(
         .with_fact(format!(
             "the serial number: {} of session {}",
             request.serial,
-            wording.format_session_id(request.session)
+            request.session.number()
         ))
         .with_unseen_fact(format!(
             "the stored answer: {}",
@@ -255,13 +237,12 @@ pub(crate) fn describe_duplicate_command(
 /// Describes a committed command that its session refuses: `S1 does not execute command #2`.
 pub(crate) fn describe_refused_command(
     memory: &NarratorMemory,
-    wording: Wording<'_>,
     server: ServerName<'_>,
     index: LogIndex,
     request: &SessionCommand,
     reason: SessionRefusal,
 ) -> LineDraft {
-    let command_id = format_command_id(wording, request);
+    let command_id = format!("command {}", request.serial);
 
     // A session that the log opens and never closes can only have expired.
     let logged_payload = |number| Some(&memory.entry(server.id, LogIndex::new(number))?.payload);
@@ -288,22 +269,9 @@ pub(crate) fn describe_refused_command(
         .with_entry_index(index)
 }
 
-/// Returns e.g. `command #2`, or in notation `s4#2`.
-fn format_command_id(wording: Wording<'_>, request: &SessionCommand) -> String {
-    if wording.prefers_words_to_notation {
-        format!("command {}", request.serial)
-    } else {
-        format!("{}{}", request.session, request.serial)
-    }
-}
-
 /// Returns e.g. the line `S1 answers: session 4 is open`.
-pub(crate) fn describe_session_opened_answer(
-    wording: Wording<'_>,
-    server: ServerName<'_>,
-    session: SessionId,
-) -> LineDraft {
-    let session = wording.format_session_id(session);
+pub(crate) fn describe_session_opened_answer(server: ServerName<'_>, session: SessionId) -> LineDraft {
+    let session = session.number();
     LineDraft::new_step(server, format!("{server} answers: session {session} is open"))
         .with_reason(
             "A session's ID is the index of the entry that opened it",
@@ -313,12 +281,8 @@ pub(crate) fn describe_session_opened_answer(
 }
 
 /// Returns e.g. the line `S1 answers: session 4 is closed`.
-pub(crate) fn describe_session_closed_answer(
-    wording: Wording<'_>,
-    server: ServerName<'_>,
-    session: SessionId,
-) -> LineDraft {
-    let session = wording.format_session_id(session);
+pub(crate) fn describe_session_closed_answer(server: ServerName<'_>, session: SessionId) -> LineDraft {
+    let session = session.number();
     LineDraft::new_step(server, format!("{server} answers: session {session} is closed"))
         .with_reason(
             "A client is answered when its request is applied",
