@@ -79,7 +79,6 @@ export interface Picture {
     deciding: Deciding | null;
     showsClient: boolean;
     isBoard: boolean;
-    entries: Record<string, string>;
     unwritten: number;
     typed: number;
     isUntouched: boolean;

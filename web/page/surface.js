@@ -406,9 +406,6 @@ export class Surface {
         if (typeof stage.open === "string") {
             stage.open = { [stage.open]: true };
         }
-        for (const entry of stage.servers.flatMap(({ log }) => log)) {
-            entry.value = stage.picture.entries[`${entry.index}-${entry.term}`] ?? entry.value;
-        }
         this.#stage = stage;
 
         const isAnother = before && (before.title !== stage.title || before.end > stage.end || before.course?.chapter[0] !== stage.course?.chapter[0]);

@@ -62,8 +62,7 @@ function compare({ servers, indices, client, headline }, stage, seen) {
 
         const entries = log.filter(({ index }) => indices.includes(index));
         assert.deepEqual(read.log.map(({ index }) => index).filter(Boolean), entries.map(({ index }) => index), `log of S${id}`);
-        for (const { index, term, value: notation } of entries) {
-            const value = stage.picture.entries[`${index}-${term}`] ?? notation;
+        for (const { index, term, value } of entries) {
             const { texts, isFilled, colour } = read.log.find((cell) => cell.index === index);
             assert.equal(texts[0], `${term}`);
             assert.ok(value.startsWith((texts[1] ?? "no-op").replace(/…$/, "")), `${value} is not ${texts[1]}`);

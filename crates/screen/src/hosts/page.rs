@@ -8,7 +8,6 @@ mod client;
 mod course;
 mod dialog;
 mod message;
-mod notation;
 mod outcomes;
 mod picture;
 mod sentence;
@@ -20,7 +19,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
-use raft_simulator::playground::{ClusterView, MessageId, NodeView, ServerNames};
+use raft_simulator::playground::{ClusterView, MessageId, NodeView};
 use serde::{Serialize, Serializer};
 
 pub use self::branches::{Branch, Branches};
@@ -215,9 +214,7 @@ impl Open {
                 chosen: message_list.message(cluster).map(|message| message.id),
             },
             Overlay::Task(progress) => Self::Help(Dialog::from_task_progress(progress)),
-            Overlay::Compare(comparison) => {
-                Self::Compare(Box::new(Branches::from_comparison(comparison, names)))
-            }
+            Overlay::Compare(comparison) => Self::Compare(Box::new(Branches::from_comparison(comparison))),
             Overlay::Palette(palette) => {
                 Self::Dialog(Dialog::from_palette(palette, input.story.machine_vtable()))
             }
@@ -310,7 +307,7 @@ impl<W: Playable> App<W> {
             runs: is_time_running,
             speed: format_speed(view.speed),
             title: view.title.clone(),
-            servers: build_page_servers(cluster, names, first_column, view.shown().values),
+            servers: build_page_servers(frame, first_column),
             first: first_column,
             messages,
             lost: message::collect_recently_lost_messages(frame.lost_messages, cluster),
@@ -351,7 +348,7 @@ impl<W: Playable> App<W> {
             groups: frame.visible_or_drafted_partition_groups(),
             doing: ActivityInfo::from_app(self),
             shown: view.shown(),
-            picture: build_diagram(frame, slide.as_ref(), first_column),
+            picture: build_diagram(frame, slide.as_ref()),
             outcomes: PageStory::from_frame(frame),
             verbs: self.build_buttons(),
             slide,
@@ -439,8 +436,8 @@ fn explain_event(frame: &FrameInput<'_>, current_line: Option<usize>) -> Option<
     Some(reason)
 }
 
-fn build_diagram(frame: &FrameInput<'_>, slide: Option<&PageSlide>, first_column: u64) -> PageClusterDiagram {
-    let mut diagram = PageClusterDiagram::new(frame, frame.active_fault_labels(), first_column);
+fn build_diagram(frame: &FrameInput<'_>, slide: Option<&PageSlide>) -> PageClusterDiagram {
+    let mut diagram = PageClusterDiagram::new(frame, frame.active_fault_labels());
     if slide.is_some_and(|slide| slide.hides_counts) {
         diagram.hide_copy_counts(frame);
     }
@@ -451,16 +448,10 @@ fn build_diagram(frame: &FrameInput<'_>, slide: Option<&PageSlide>, first_column
 }
 
 /// Converts all servers of a cluster, with their logs from the index `first_column` on.
-fn build_page_servers(
-    cluster: &ClusterView,
-    names: &ServerNames,
-    first_column: u64,
-    shows_values: bool,
-) -> Vec<Server> {
-    cluster
-        .nodes
-        .iter()
-        .map(|node| Server::from_node(node, cluster, names, first_column, shows_values))
+fn build_page_servers(frame: &FrameInput<'_>, first_column: u64) -> Vec<Server> {
+    let nodes = frame.cluster.nodes.iter();
+    nodes
+        .map(|node| Server::from_node(node, frame, first_column))
         .collect()
 }
 

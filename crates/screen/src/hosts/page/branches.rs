@@ -1,10 +1,11 @@
 //! Two branches of a run at the same time, for a page that shows them side by side.
 
-use raft_simulator::playground::ServerNames;
 use serde::Serialize;
 
 use super::{Millis, Server, build_page_servers, first_column_showing_newest_entries};
 use crate::cluster::compare::{Comparison, Side};
+use crate::state::frame::FrameInput;
+use crate::state::view::View;
 
 /// Two branches at the same time.
 #[derive(Clone, Debug, Serialize)]
@@ -31,27 +32,25 @@ pub struct Branch {
 }
 
 impl Branches {
-    pub(super) fn from_comparison(comparison: &Comparison, names: &ServerNames) -> Self {
+    pub(super) fn from_comparison(comparison: &Comparison) -> Self {
         Self {
             now: comparison.at().into(),
             differ_from: comparison.parted_at().map(Millis::from),
-            sides: comparison
-                .sides
-                .each_ref()
-                .map(|side| Branch::from_side(side, names)),
+            sides: comparison.sides.each_ref().map(Branch::from_side),
         }
     }
 }
 
 impl Branch {
-    fn from_side(side: &Side, names: &ServerNames) -> Self {
+    fn from_side(side: &Side) -> Self {
         let cluster = &side.cluster;
         let first_column = first_column_showing_newest_entries(cluster);
-        let shows_values = true;
+        let view = View::default();
+        let frame = FrameInput::new(cluster, &side.story, &view);
 
         Self {
             name: side.branch.to_string(),
-            servers: build_page_servers(cluster, names, first_column, shows_values),
+            servers: build_page_servers(&frame, first_column),
             first: first_column,
         }
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_consensus::types::{Entry, LogIndex, NodeId, Payload, Term};
+use raft_consensus::types::{Entry, LogIndex, NodeId, Term};
 use raft_simulator::explain::Wordings;
 use raft_simulator::explain::story::{RequestStatus, SentenceTone, StyledSentence, plain_part, styled_part};
 use raft_simulator::playground::{
@@ -11,16 +11,15 @@ use raft_simulator::playground::{
 };
 use serde::Serialize;
 
-use super::last_visible_column;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::election::{self, CandidateVote};
 use crate::describe::faults::FaultLabel;
 use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, ServerStatus};
 use crate::describe::verdict::HiddenFactRemark;
-use crate::describe::{content, request, situation};
+use crate::describe::{request, situation};
 use crate::state::frame::FrameInput;
-use crate::state::shown::{CopyCounts, EntryNotation, Headline};
+use crate::state::shown::{CopyCounts, Headline};
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Serialize)]
@@ -56,10 +55,6 @@ pub(super) struct PageClusterDiagram {
     shows_client: bool,
     /// True if an entry without a command shows only its term.
     is_board: bool,
-    /// Always false. It is a part of the released JSON.
-    is_figure: bool,
-    /// The labels of the visible entries about members and sessions, keyed by `index-term`.
-    entries: BTreeMap<String, String>,
     /// The number of entries before the first column that the user has typed.
     unwritten: u64,
     /// The last index that an author has typed, or 0.
@@ -164,7 +159,7 @@ impl PageClusterDiagram {
     }
 
     /// Builds the diagram. `first_column` is the first visible log index.
-    pub(super) fn new(input: &FrameInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
+    pub(super) fn new(input: &FrameInput<'_>, faults: Vec<FaultLabel>) -> Self {
         let cluster = input.cluster;
         let shown = input.view.shown();
 
@@ -209,8 +204,6 @@ impl PageClusterDiagram {
             deciding: input.decision_annotations(),
             shows_client: shown.idle_client || !input.view.requests.is_empty(),
             is_board: input.uses_blackboard_notation(),
-            is_figure: false,
-            entries: label_non_command_entries(input, first_column),
             unwritten: input.hidden_leading_entry_count(),
             typed: input.last_typed_log_index(),
             is_untouched: input.is_run_untouched(),
@@ -260,42 +253,6 @@ fn map_default_to_custom_names(cluster: &ClusterView, names: &ServerNames) -> BT
         .chain(listed_names)
         .filter(|(default_name, custom_name)| default_name != custom_name)
         .collect()
-}
-
-/// Labels the visible entries that are neither plain commands nor no-ops. Each key has an entry's
-/// index and term, e.g. `5-2`.
-///
-/// The stage has these entries in the released notation. In the simple notation, it already has
-/// them in words, so the result is empty.
-fn label_non_command_entries(input: &FrameInput<'_>, first_column: u64) -> BTreeMap<String, String> {
-    /// The large cells of a slide would cut off a longer label.
-    const MAX_LENGTH_ON_SLIDE: usize = 10;
-
-    let mut labels = BTreeMap::new();
-    if input.view.shown().notation == EntryNotation::Simple {
-        return labels;
-    }
-
-    for node in &input.cluster.nodes {
-        for index in (first_column..=last_visible_column(first_column)).map(LogIndex::new) {
-            let Some(entry) = node.log.entry(index) else {
-                continue;
-            };
-            if matches!(entry.payload, Payload::Noop | Payload::Command(_)) {
-                continue;
-            }
-
-            let full_label = content::format_entry_in_log(&node.log, index, entry, input.story);
-            let is_too_long = input.view.presents && full_label.chars().count() > MAX_LENGTH_ON_SLIDE;
-            let label = match entry.payload {
-                Payload::Configuration(_) if is_too_long => "members".to_owned(),
-                Payload::OpenSession { .. } if is_too_long => "session".to_owned(),
-                _ => full_label,
-            };
-            labels.insert(format!("{index}-{}", entry.term), label);
-        }
-    }
-    labels
 }
 
 /// Builds the sentence above the diagram. A violation takes precedence.

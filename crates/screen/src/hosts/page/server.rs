@@ -2,19 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload, VirtualTime};
+use raft_consensus::types::{Configuration, Entry, LogIndex, NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
+use raft_simulator::explain::format_entry_content;
 use raft_simulator::explain::phrases::shorten;
 use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView, ServerNames};
 use serde::Serialize;
 
-use super::notation::format_configuration;
 use super::{Millis, visible_log_indices};
 use crate::describe::content;
 use crate::describe::prediction::{self, Count};
+use crate::state::frame::FrameInput;
 
 /// Maximum length of a value in a cell, in characters.
 const MAX_CELL_LENGTH: usize = 24;
+/// The large cells of a slide would cut off a longer label.
+const MAX_LENGTH_ON_SLIDE: usize = 10;
 
 /// The role of a server. Each role has its own shape and name on the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -136,13 +139,9 @@ pub struct Pending {
 
 impl Server {
     /// Converts a server, with its log from the index `first_column` on.
-    pub(super) fn from_node(
-        node: &NodeView,
-        cluster: &ClusterView,
-        names: &ServerNames,
-        first_column: u64,
-        shows_values: bool,
-    ) -> Self {
+    pub(super) fn from_node(node: &NodeView, frame: &FrameInput<'_>, first_column: u64) -> Self {
+        let cluster = frame.cluster;
+
         // Only candidates count votes.
         let votes = match &node.role {
             RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
@@ -168,10 +167,10 @@ impl Server {
         }
 
         let log = visible_log_indices(node, first_column)
-            .filter_map(|index| build_log_cell(node, LogIndex::new(index), cluster, names))
+            .filter_map(|index| build_log_cell(node, LogIndex::new(index), frame))
             .collect();
         let last_write_end = node.writes.iter().map(|&(_, end)| end).max();
-        let values = if shows_values {
+        let values = if frame.view.shown().values {
             content::format_applied_values(node)
         } else {
             String::new()
@@ -194,7 +193,7 @@ impl Server {
             log,
             next_index,
             match_index,
-            pending: find_leader_entry_awaiting_commit(node, cluster, names),
+            pending: find_leader_entry_awaiting_commit(node, frame),
             lease_end: active_lease_end.map(Millis::from),
             values,
             members: cluster.configuration_of(node).map(Members::from_configuration),
@@ -232,40 +231,41 @@ fn classify_role(node: &NodeView, cluster: &ClusterView) -> Role {
 }
 
 /// Returns `None` if the server's log has no entry at `index`.
-fn build_log_cell(
-    node: &NodeView,
-    index: LogIndex,
-    cluster: &ClusterView,
-    names: &ServerNames,
-) -> Option<Cell> {
+fn build_log_cell(node: &NodeView, index: LogIndex, frame: &FrameInput<'_>) -> Option<Cell> {
     let entry = node.log.entry(index)?;
     Some(Cell {
         index: index.number(),
         term: entry.term.number(),
-        value: format_payload(&entry.payload, names),
-        is_committed: cluster.is_committed(node, index),
+        value: label_cell(node, index, entry, frame),
+        is_committed: frame.cluster.is_committed(node, index),
     })
 }
 
-/// Returns e.g. `x=1`, `no-op` or `{1-5}+6`. Cuts the text off after [`MAX_CELL_LENGTH`]
-/// characters.
-pub(super) fn format_payload(payload: &Payload, names: &ServerNames) -> String {
-    let full_text = match payload {
-        Payload::Noop => return "no-op".to_owned(),
-        Payload::Configuration(configuration) => format_configuration(configuration, names),
-        _ => payload.brief(KeyValue::describe),
-    };
+/// Returns e.g. `x=1`, `no-op` or `add S4`.
+fn label_cell(node: &NodeView, index: LogIndex, entry: &Entry, frame: &FrameInput<'_>) -> String {
+    if matches!(entry.payload, Payload::Noop | Payload::Command(_)) {
+        return format_payload(&entry.payload, frame.story.names());
+    }
 
+    let label = content::format_entry_in_log(&node.log, index, entry, frame.story);
+    let is_too_long = frame.view.presents && label.chars().count() > MAX_LENGTH_ON_SLIDE;
+    match entry.payload {
+        Payload::Configuration(_) if is_too_long => "members".to_owned(),
+        Payload::OpenSession { .. } if is_too_long => "session".to_owned(),
+        _ => label,
+    }
+}
+
+/// Describes the content of an entry without its log, in up to [`MAX_CELL_LENGTH`] characters.
+pub(super) fn format_payload(payload: &Payload, names: &ServerNames) -> String {
+    let full_text = format_entry_content(payload, names, KeyValue::describe);
     shorten(&full_text, MAX_CELL_LENGTH)
 }
 
 /// Returns the entry whose copies a leader is counting. Returns `None` if there is none, or if the
 /// server is down or not a leader.
-fn find_leader_entry_awaiting_commit(
-    node: &NodeView,
-    cluster: &ClusterView,
-    names: &ServerNames,
-) -> Option<Pending> {
+fn find_leader_entry_awaiting_commit(node: &NodeView, frame: &FrameInput<'_>) -> Option<Pending> {
+    let cluster = frame.cluster;
     let is_leader = matches!(node.role, RoleView::Leader { .. });
     if !is_leader || node.condition == Condition::Down {
         return None;
@@ -273,7 +273,7 @@ fn find_leader_entry_awaiting_commit(
 
     let counted = prediction::counted(node, cluster)?;
     Some(Pending {
-        entry: build_log_cell(node, counted.index, cluster, names)?,
+        entry: build_log_cell(node, counted.index, frame)?,
         acknowledged: counted.known,
         on_disk: Count::of(&cluster.holders(node, counted.index), node, cluster),
         is_of_earlier_term: counted.is_of_earlier_term,

@@ -8,7 +8,8 @@ use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, Condition, HostKind, RoleView, Settings, World, WorldOptions};
 
 use super::*;
-use crate::testing::Keyboard;
+use crate::state::view::View;
+use crate::testing::{Keyboard, fixture};
 
 fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap()
@@ -340,7 +341,11 @@ fn assert_commits_are_drawn_correctly(
     }
 
     for node in &cluster.nodes {
-        let server = Server::from_node(node, cluster, ServerNames::usual(), 1, true);
+        let server = Server::from_node(
+            node,
+            &FrameInput::new(cluster, &fixture::EMPTY_STORY, &View::default()),
+            1,
+        );
         for cell in &server.log {
             let position = (LogIndex::new(cell.index), Term::new(cell.term));
             let is_committed = committed.contains(&position);

@@ -1,8 +1,6 @@
 //! Puts custom server names into texts that are written with the usual ones, such as `S1`.
 
-use std::collections::BTreeSet;
-
-use raft_consensus::types::{Configuration, NodeId};
+use raft_consensus::types::NodeId;
 
 use super::ServerNames;
 use crate::check::Property;
@@ -44,31 +42,6 @@ impl ServerNames {
             CommandError::Observed(text) => text.clone(),
             _ => self.replace_usual_names(&error.to_string()),
         }
-    }
-
-    /// Formats a configuration: `{Ann Bob}+Eve`. With the usual names, it has only numbers: `{1 2}+3`.
-    #[doc(hidden)]
-    pub fn format_configuration(&self, configuration: &Configuration) -> String {
-        if self.is_empty() {
-            return configuration.to_string();
-        }
-
-        let join_names = |ids: &BTreeSet<NodeId>| {
-            let servers: Vec<String> = ids.iter().map(|id| self.of(*id).to_string()).collect();
-            servers.join(" ")
-        };
-        let outgoing = configuration.outgoing.as_ref();
-        let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", join_names(old)));
-        let plus = if configuration.learners.is_empty() {
-            ""
-        } else {
-            "+"
-        };
-        format!(
-            "{outgoing}{{{}}}{plus}{}",
-            join_names(&configuration.voters),
-            join_names(&configuration.learners)
-        )
     }
 }
 
