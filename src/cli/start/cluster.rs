@@ -148,7 +148,7 @@ impl RunStartSpec {
     ) -> Result<PreparedCluster, CliError> {
         let seed = self.seed.unwrap_or(DEFAULT_SEED);
 
-        // The released `--figure-2` starts from this minimal scene. A fresh cluster would have the
+        // Printed hashes depend on `--figure-2` starting from this minimal scene. A fresh cluster would have the
         // same events but another trace hash, because it also records the start of each server.
         let has_only_figure_2_option =
             self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_plain_script;

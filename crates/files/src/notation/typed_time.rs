@@ -111,7 +111,7 @@ impl RunStretch {
         Ok(Self { from, to })
     }
 
-    /// Returns both ends, for the released types that store them unchecked.
+    /// Returns the start and the end.
     pub const fn bounds(self) -> (VirtualTime, VirtualTime) {
         (self.from, self.to)
     }

@@ -83,7 +83,7 @@ impl UnresolvedSaveParts {
 
     /// Returns true if a note or the schedule has a typed command, such as `"isolate leader"`.
     pub(super) fn has_typed_commands(&self) -> bool {
-        // `released` returns `None` for a command whose meaning depends on the cluster.
+        // The meaning of a typed command can depend on the cluster.
         self.notes.iter().any(StepFile::has_typed_commands)
             || self
                 .scheduled_commands

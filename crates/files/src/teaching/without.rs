@@ -1,5 +1,4 @@
 //! "What goes wrong without this rule?": a counterexample for each rule, from `assets/without.ron`.
-//! Its released type is called `Counterexample`.
 //!
 //! A story is a list of actions. They are played once to find their times, and then become a scene
 //! with a note for each action. A second branch repeats the actions with the rule switched on.

@@ -21,10 +21,10 @@ pub(crate) enum FileError {
     /// The file exists, and was left as it is.
     #[error("{} already exists. Choose another name", .0.display())]
     Exists(PathBuf),
-    /// The host's store has failed. That trait is released, and returns errors as text.
+    /// The host's store has failed. A `Store` words its own errors.
     #[error("{0}")]
     Host(String),
-    /// A name or a file's content is invalid, according to a released function that returns text.
+    /// A name or a file's content is invalid.
     #[error("{0}")]
     Invalid(String),
     /// Replaying or recording a run has failed, or the user has cancelled it.
@@ -181,7 +181,7 @@ impl From<Refusal> for FileError {
     }
 }
 
-/// For toasts, and for the released functions that return errors as text.
+/// For toasts.
 impl From<FileError> for String {
     fn from(error: FileError) -> Self {
         error.describe_with_hint(CommandPrefix::Colon)

@@ -1,7 +1,7 @@
 //! The state machine of a run, without its type.
 //!
 //! Worlds are generic over their state machine. Saves, data folders and pictures are not, so their users pass
-//! a [`MachineVtable`]. A released function that takes none means the key-value store.
+//! a [`MachineVtable`]. A function that takes none means the key-value store.
 
 use std::error::Error;
 

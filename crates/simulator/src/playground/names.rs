@@ -125,7 +125,7 @@ impl ServerNames {
             .map(|(id, _)| id)
     }
 
-    /// Replaces `S1` and so on in a sentence whose words are fixed, such as a released error.
+    /// Replaces `S1` and so on in a sentence whose words are fixed, such as a `CommandError`.
     ///
     /// The sentence must not contain a user's text, because `owner=S1` would change, too.
     pub fn replace_usual_names(&self, text: &str) -> String {

@@ -5,8 +5,8 @@
 //! own copies of the state machine. The run does not depend on it, so saves and checkpoints need not contain
 //! it.
 //!
-//! `Property` is released and can't get new variants, so the findings count as `StateMachineSafety` or
-//! `SnapshotEqualsPrefix`.
+//! The findings count as violations of `StateMachineSafety` or `SnapshotEqualsPrefix`. Saves and
+//! `--expect` know them by those names.
 
 mod difference;
 mod entry;
