@@ -148,7 +148,7 @@ separates alternatives. `:help COMMAND` also shows its other names.
 | argument | meaning |
 |---|---|
 | `N` | A server: `3`, `S3` or `leader`. |
-| `NODES` | One server or several: `2,3`. |
+| `SERVERS` | One server or several: `2,3`. |
 | `LINK` | `1-4` is the link between S1 and S4. `1>4` is only the direction from S1 to S4. |
 | `TIME` | A time: `20ms` or `1.5s`. A bare number means milliseconds in a setting, and seconds elsewhere. |
 | `SPAN` | A time, or a range of times: `20..30`. A bare number means milliseconds. |

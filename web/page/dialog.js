@@ -45,7 +45,7 @@ const KEYS = [
     ["r", "restart it"],
     ["t", "all timers run out together"],
     ["p", "cut it off"],
-    ["|", "move servers between islands"],
+    ["|", "move servers between groups"],
     ["x", "cut a link"],
     ["h", "heal the network"],
     ["l", "delay and loss of single links"],

@@ -22,10 +22,10 @@ function questionOf(stage) {
         const isNew = isReady && partition[open.partition.target]?.length === 0;
         return {
             asks: "Who can reach whom?",
-            how: isNew ? "Choose the servers of the new island." : "Choose a server to move it to another island.",
+            how: isNew ? "Choose the servers of the new group." : "Choose a server to move it to another group.",
             buttons: [
                 make("button", { "data-key": "Enter", class: "main", disabled: !isReady }, "Cut off"),
-                make("button", { "data-key": "|" }, "New island"),
+                make("button", { "data-key": "|" }, "New group"),
                 cancel,
             ],
         };

@@ -63,7 +63,7 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
             { label: `Remove ${server}`, does: `:remove ${id}` },
         ]],
         ["Cluster", [
-            { label: "Move servers between islands …", does: "p", key: "|" },
+            { label: "Move servers between groups …", does: "p", key: "|" },
             { label: "Drop or hold a message …", does: "m" },
             { label: "Delay, loss and timers …", does: "L" },
             { label: "Delay and loss of one link …", does: "l" },

@@ -291,7 +291,7 @@ test("islands are made by taps, and healed again", async () => {
     const person = await open("#seed=42", PHONE);
     const { page } = person;
     await person.until(leads);
-    await person.chooses("Move servers between islands");
+    await person.chooses("Move servers between groups");
     const { partition } = await person.until(({ partition }) => partition.length === 2);
     const cut = page.getByRole("region", { name: "Question" }).getByRole("button", { name: "Cut off" });
     const tap = (id) => page.getByRole("button", { name: new RegExp(`^S${id}, `) }).tap();

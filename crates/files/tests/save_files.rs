@@ -404,7 +404,7 @@ fn rejects_an_impossible_server_and_names_it() {
         ),
         (
             "(nodes: [(state: Down, role: Leader)])",
-            "S1: a node that is down has only what is on its disk",
+            "S1: a server that is down has only what is on its disk",
         ),
         (
             "(nodes: [(backlog: [Timer(Election)])])",

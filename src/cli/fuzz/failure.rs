@@ -17,6 +17,7 @@ use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Overwrite, Past, Save, SaveError};
 use raft_server::machine::plain;
+use raft_simulator::explain::phrases::format_count;
 use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
     Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, brink, shrink,
@@ -242,9 +243,9 @@ impl FuzzFailureFiles {
         )?;
         writeln!(
             out,
-            "  small, after {shrink_seconds:.1} s: {} nodes, {} commands, at {} s: {}\n  step by step: {command_line}",
-            plan.nodes,
-            plan.commands.len(),
+            "  small, after {shrink_seconds:.1} s: {}, {}, at {} s: {}\n  step by step: {command_line}",
+            format_count(plan.nodes, "server", "servers"),
+            format_count(plan.commands.len(), "command", "commands"),
             end.at,
             failure.detail
         )?;

@@ -97,7 +97,7 @@ impl State {
         let mut other_members = self.configuration().peers_of(own_id);
         ensure(
             other_members.all(|peer| leader.peers.contains_key(&peer)) && !leader.peers.contains_key(&own_id),
-            "a leader's peers are not the other nodes",
+            "a leader's peers are not the other servers",
         )?;
 
         let last = self.persistent.log.last_index();

@@ -268,7 +268,7 @@ impl MessageKind {
             Self::AppendEntriesResponse => ("reply", 'a'),
             Self::RequestPreVote => ("pre-vote request", 'P'),
             Self::RequestPreVoteResponse => ("pre-vote", 'p'),
-            Self::InstallSnapshot => ("snapshot piece", 'S'),
+            Self::InstallSnapshot => ("snapshot chunk", 'S'),
             Self::InstallSnapshotResponse => ("snapshot response", 's'),
             Self::TimeoutNow => ("transfer request", 'T'),
             Self::Forward => ("forwarded request", 'F'),

@@ -52,7 +52,7 @@ pub const SCENES: Included = Included {
     ], 6 => [
         "behind-compaction", "duplicate-command", "election", "lost-entry", "stale-read"
     ], 7 => [
-        "stale-read"
+        "behind-compaction", "stale-read"
     ]),
 };
 /// Folder for new saves, if it exists.

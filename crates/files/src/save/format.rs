@@ -81,7 +81,7 @@ pub(super) struct SaveFile {
     pub(super) now: Seconds,
     /// Timeouts, links, disks and extensions.
     pub(super) settings: SettingsFile,
-    /// Groups of the partition. A node that is in no group is alone.
+    /// Groups of the partition. A server that is in no group is alone.
     pub(super) partition: List<List<NodeId, NODES_MAX>, NODES_MAX>,
     /// Counters that are needed to resume the run exactly.
     pub(super) counters: WorldCountersFile,
@@ -97,15 +97,15 @@ pub(super) struct SaveFile {
     pub(super) links: List<LinkFile, LINKS_MAX>,
     /// Messages in flight.
     pub(super) messages: List<MessageFile, LIST_LENGTH_MAX>,
-    /// Number of nodes that the cluster started with. By default all nodes.
+    /// Number of servers that the cluster started with. By default all servers.
     pub(super) founders: Option<u64>,
-    /// Joining servers: their tokens, and the nodes that they asked.
+    /// Joining servers: their tokens, and the servers that they asked.
     pub(super) joining: List<(JoinToken, NodeId), LIST_LENGTH_MAX>,
     /// Commands to execute later.
     pub(super) then: List<ScriptLineFile<StoredCommand>, LIST_LENGTH_MAX>,
     /// The solution of a task, up to this moment.
     pub(super) solution: Option<Box<Script>>,
-    /// The number of new nodes, a list of nodes, or their logs as a text.
+    /// The number of new servers, a list of servers, or their logs as a text.
     #[serde(alias = "servers")]
     pub(super) nodes: NodesFile,
     /// The run that led to this state.

@@ -236,7 +236,7 @@ fn resolve_founder_count(founders: Option<u64>, members: MemberCount) -> Result<
     let founders = founders.unwrap_or(node_count);
     ensure(
         (1..=node_count).contains(&founders),
-        format!("`founders` is how many of the nodes the cluster began with: 1 to {node_count}"),
+        format!("`founders` is how many of the servers the cluster began with: 1 to {node_count}"),
     )?;
     Ok(founders)
 }

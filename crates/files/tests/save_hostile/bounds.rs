@@ -67,7 +67,7 @@ fn validation_errors_name_their_line_and_column() {
     assert_refused_with_line([
         (
             "(nodes: [(counters: (starts: 4611686018427387904))])",
-            "S1: it has started more often than any node can",
+            "S1: it has started more often than any server can",
         ),
         (
             "(\n  nodes: 3,\n  founders: 4,\n)",

@@ -170,7 +170,7 @@ fn describe_leadership_transfer(target: ServerName<'_>) -> Wordings {
 }
 
 /// Describes how many chunks of a snapshot a follower has received, e.g. from
-/// `snapshot: piece 3 of 8` to `3 of 8`. Returns no texts if it is not receiving a snapshot.
+/// `snapshot: chunk 3 of 8` to `3 of 8`. Returns no texts if it is not receiving a snapshot.
 fn describe_incoming_snapshot(follower: &NodeView, cluster: &ClusterView) -> Wordings {
     let Some((snapshot, received_bytes)) = follower.incoming else {
         return Wordings::default();
@@ -181,8 +181,8 @@ fn describe_incoming_snapshot(follower: &NodeView, cluster: &ClusterView) -> Wor
     let total_chunks = snapshot.bytes.div_ceil(chunk_bytes);
     let fraction = format!("{received_chunks} of {total_chunks}");
     Wordings::from([
-        format!("snapshot: piece {fraction}"),
-        format!("piece {fraction}"),
+        format!("snapshot: chunk {fraction}"),
+        format!("chunk {fraction}"),
         fraction,
     ])
 }

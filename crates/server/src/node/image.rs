@@ -133,7 +133,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         if log.base() == LogPosition::GENESIS && **log.configuration_at(LogIndex::GENESIS) != settings.genesis
         {
             return Err(StartError::Image(
-                "the initial configurations of the node and of the cluster differ",
+                "the initial configurations of the server and of the cluster differ",
             ));
         }
 
@@ -151,7 +151,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         // A held message must be from this node, and wait for a write that is begun but not durable.
         let held = held.into_iter().map(|(waits_for, envelope)| {
             let is_outgoing = envelope.from == id && envelope.to != id;
-            ensure(is_outgoing, "a held message must go from this node to another")?;
+            ensure(is_outgoing, "a held message must go from this server to another")?;
             restore_held_value(id, incarnation, waits_for, begun, envelope)
                 .filter(|pending| pending.waits_for() > flushed)
                 .ok_or(StartError::Image(

@@ -111,7 +111,7 @@ pub(super) fn format_servers_or_count<'a>(
     if str_width(&default_list) <= SERVER_LIST_WIDTH {
         names.format_list(nodes)
     } else {
-        format!("{} nodes", nodes.len())
+        format!("{} servers", nodes.len())
     }
 }
 
@@ -214,7 +214,7 @@ mod tests {
         assert_eq!(list(&[1, 2, 3, 5]), "S1 S2 S3 S5");
         assert_eq!(list(&[1, 2, 3, 5, 6, 8]), "S1–S3 S5 S6 S8");
         assert_eq!(list(&(1..=25).collect::<Vec<_>>()), "S1–S25");
-        assert_eq!(list(&[1, 3, 5, 7, 9, 11, 13]), "7 nodes");
+        assert_eq!(list(&[1, 3, 5, 7, 9, 11, 13]), "7 servers");
     }
 
     #[test]

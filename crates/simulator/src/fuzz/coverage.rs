@@ -53,7 +53,7 @@ counters! {
     Truncations, "conflicting entries truncated", 400;
     ChecksFailed, "entries refused, because the one before was missing", 20_000;
     Snapshots, "snapshots taken", 4_000;
-    Pieces, "pieces of snapshots received", 2_000;
+    Pieces, "chunks of snapshots received", 2_000;
     Installs, "snapshots installed", 400;
     Changes, "configurations appended", 300;
     JointChanges, "joint configurations appended", 150;

@@ -151,7 +151,7 @@ fn names_the_problem_of_a_message() {
             round: Round::default(),
         });
     });
-    assert_error("from this node to another", |image| {
+    assert_error("from this server to another", |image| {
         process(image, 2).memory.held[0].1.to = id(3);
     });
     assert_error("a write that is not pending", |image| {
@@ -164,7 +164,7 @@ fn names_the_problem_of_a_message() {
 
 #[test]
 fn names_the_problem_of_routes_and_gossip() {
-    assert_error("another node's routes", |image| {
+    assert_error("another server's routes", |image| {
         image.nodes[0].routes = image.nodes[1].routes.clone();
     });
     assert_error("wrong address", |image| image.nodes[0].moves += 1);
@@ -182,7 +182,7 @@ fn names_the_problem_of_routes_and_gossip() {
         known.insert(id(99), known[&id(2)].clone());
         image.nodes[0].routes = Routes::of(id(1), own, known).unwrap();
     });
-    assert_error("asked to join at a node", |image| {
+    assert_error("asked to join at a server", |image| {
         image.joining.insert(JoinToken::new(1), id(4));
     });
 }

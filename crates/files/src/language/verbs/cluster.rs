@@ -54,7 +54,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Words, "batch 1"),
     verb(
         "transfer",
-        "transfer NODE",
+        "transfer SERVER",
         "hand the leadership to a server",
         CommandKind::Transfer,
         |text, context| parse_node_command_with_via(text, context, Command::Transfer),
@@ -84,12 +84,12 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Words, "uncommitted-limit 4096"),
     multi_command_verb(
         "snapshot",
-        "snapshot NODE",
+        "snapshot SERVER",
         "take a snapshot at a server",
         CommandKind::Compact,
         parse_snapshot,
     )
-    .with_syntax("snapshot NODES|all")
+    .with_syntax("snapshot SERVERS|all")
     .with_form_and_example(ArgumentForm::Servers, "snapshot 2"),
     verb(
         "compact",
@@ -129,7 +129,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::JoiningServer, "join"),
     verb(
         "promote",
-        "promote NODE",
+        "promote SERVER",
         "make a learner a voter",
         CommandKind::Reconfigure,
         parse_promote,
@@ -138,7 +138,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Servers, "promote 2"),
     verb(
         "demote",
-        "demote NODE",
+        "demote SERVER",
         "make a voter a learner",
         CommandKind::Reconfigure,
         |text, context| parse_node_command_with_via(text, context, Command::Demote),
@@ -147,7 +147,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Servers, "demote 2"),
     verb(
         "remove",
-        "remove NODE",
+        "remove SERVER",
         "remove a server from the members",
         CommandKind::Reconfigure,
         |text, context| parse_node_command_with_via(text, context, Command::Remove),
@@ -156,7 +156,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Servers, "remove 2"),
     verb(
         "reconfigure",
-        "reconfigure NODES",
+        "reconfigure SERVERS",
         "change several members at once",
         CommandKind::Reconfigure,
         parse_reconfigure,
@@ -193,7 +193,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Switch, "gossip on"),
     verb(
         "lose-route",
-        "lose-route NODE of NODE",
+        "lose-route SERVER of SERVER",
         "make a server forget the address of another one",
         CommandKind::Cut,
         |text, context| {
@@ -211,7 +211,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     .with_form_and_example(ArgumentForm::Words, "lose-route 2 of 5"),
     verb(
         "readdress",
-        "readdress NODE",
+        "readdress SERVER",
         "give a server a new address",
         CommandKind::Set,
         |text, context| parse_node_command(text, context, Command::Readdress),

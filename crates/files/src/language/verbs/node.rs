@@ -19,7 +19,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Crash,
         |text, context| parse_node_list_command(text, context, is_alive, |node| Command::Crash(node.id)),
     )
-    .with_syntax("crash NODES|all")
+    .with_syntax("crash SERVERS|all")
     .with_aliases(&["stop", "kill"])
     .with_form_and_example(ArgumentForm::Servers, "crash 2"),
     multi_command_verb(
@@ -29,7 +29,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Crash,
         |text, context| parse_node_list_command(text, context, is_alive, |node| Command::CutPower(node.id)),
     )
-    .with_syntax("cut-power NODES|all")
+    .with_syntax("cut-power SERVERS|all")
     .with_aliases(&["power-cut"])
     .with_form_and_example(ArgumentForm::Servers, "cut-power 2"),
     verb(
@@ -47,7 +47,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Freeze,
         |text, context| parse_node_list_command(text, context, is_up, |node| Command::Freeze(node.id)),
     )
-    .with_syntax("freeze NODES|all")
+    .with_syntax("freeze SERVERS|all")
     .with_form_and_example(ArgumentForm::Servers, "freeze 2"),
     multi_command_verb(
         "restart",
@@ -56,7 +56,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Restart,
         parse_restart,
     )
-    .with_syntax("restart NODES|all")
+    .with_syntax("restart SERVERS|all")
     .with_aliases(&["start", "bring-back"])
     .with_form_and_example(ArgumentForm::Servers, "restart 2"),
     multi_command_verb(
@@ -66,7 +66,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Thaw,
         |text, context| parse_node_list_command(text, context, is_frozen, |node| Command::Thaw(node.id)),
     )
-    .with_syntax("thaw NODES|all")
+    .with_syntax("thaw SERVERS|all")
     .with_form_and_example(ArgumentForm::Servers, "thaw 2"),
     multi_command_verb(
         "fire-timer",
@@ -75,7 +75,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Time,
         |text, context| parse_node_list_command(text, context, is_up, |node| Command::FireTimer(node.id)),
     )
-    .with_syntax("fire-timer NODES|all")
+    .with_syntax("fire-timer SERVERS|all")
     .with_aliases(&["fire"])
     .with_form_and_example(ArgumentForm::Servers, "fire-timer 2"),
     verb(
@@ -94,7 +94,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Time,
         |text, context| Ok(Command::TieTimers(context.parse_node_list(text)?)),
     )
-    .with_syntax("tie-timers [NODES]")
+    .with_syntax("tie-timers [SERVERS]")
     .with_aliases(&["tie"])
     .with_form_and_example(ArgumentForm::Servers, "tie-timers 1,2"),
     verb(

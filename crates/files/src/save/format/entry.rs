@@ -20,7 +20,7 @@ pub(in crate::save) struct EntryFile {
     pub(in crate::save) payload: PayloadFile,
 }
 
-/// Payload of an entry. A configuration is validated later, so that an error can name its node.
+/// Payload of an entry. A configuration is validated later, so that an error can name its server.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::save) enum PayloadFile {
     Members(ConfigurationFile),

@@ -124,7 +124,7 @@ pub(in crate::save) enum MessageContentFile {
     StaleTerm,
     Forward(Forward),
     ForwardReply(ForwardResponse),
-    /// Addresses of the sender and of other nodes.
+    /// Addresses of the sender and of other servers.
     Gossip(List<RouteNews, LIST_LENGTH_MAX>),
     /// Addresses that the receiver did not know.
     GossipReply(List<RouteNews, LIST_LENGTH_MAX>),

@@ -23,12 +23,12 @@ use super::{
 use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels, TypedLogs};
 use crate::save::scalar::{List, Seconds, is_default, serialize_without_some};
 
-/// The number of new nodes, a list of nodes, or their logs as a text.
+/// The number of new servers, a list of servers, or their logs as a text.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::save) enum NodesFile {
-    /// A number of new nodes, e.g. `5`.
+    /// A number of new servers, e.g. `5`.
     Count(u64),
-    /// The state of each node, e.g. `[(role: Leader, log: [1]), (term: 1)]`.
+    /// The state of each server, e.g. `[(role: Leader, log: [1]), (term: 1)]`.
     Listed(List<NodeFile, NODES_MAX>),
     /// Logs in typed notation, e.g. `"1 1 2 / 1"`. The program reads this form but never writes it.
     Typed(TypedLogs),
@@ -60,7 +60,7 @@ impl Serialize for NodesFile {
         match self {
             Self::Count(count) => count.serialize(serializer),
             Self::Listed(nodes) => nodes.serialize(serializer),
-            Self::Typed(_) => unreachable!("the program writes a list of nodes"),
+            Self::Typed(_) => unreachable!("the program writes a list of servers"),
         }
     }
 }
@@ -77,7 +77,7 @@ impl<'de> Visitor<'de> for NodesVisitor {
     type Value = NodesFile;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a number of nodes, a list of them, or their logs as a text")
+        formatter.write_str("a number of servers, a list of them, or their logs as a text")
     }
 
     /// Parses typed logs, e.g. `"1 1 2 / 1"`.
@@ -105,7 +105,7 @@ impl<'de> Visitor<'de> for NodesVisitor {
             ));
         }
         if text.trim().parse::<u64>().is_ok() {
-            return Err(E::custom("write the number of nodes without quotation marks"));
+            return Err(E::custom("write the number of servers without quotation marks"));
         }
         Ok(NodesFile::Typed(logs))
     }
@@ -119,17 +119,17 @@ impl<'de> Visitor<'de> for NodesVisitor {
     }
 }
 
-/// A node. The defaults are those of a node that has just started with an empty disk.
+/// A server. The defaults are those of a server that has just started with an empty disk.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Node", deny_unknown_fields, default)]
 pub(in crate::save) struct NodeFile {
-    /// Node ID. By default the position in the list, counted from 1.
+    /// Server ID. By default the position in the list, counted from 1.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) id: Option<NodeId>,
     /// `Up`, `Frozen` or `Down`.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) state: Condition,
-    /// Reason why the node stopped, if it failed by itself.
+    /// Reason why the server stopped, if it failed by itself.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) failure: Option<String>,
     /// By default the term of its last entry, or at least 1 for candidates and leaders.
@@ -147,11 +147,11 @@ pub(in crate::save) struct NodeFile {
     #[serde(skip_serializing_if = "is_default")]
     #[serde(alias = "leaderId", alias = "leader_id")]
     pub(in crate::save) leader: Option<NodeId>,
-    /// Nodes that voted for the candidate. By default itself.
+    /// Servers that voted for the candidate. By default itself.
     #[serde(skip_serializing_if = "is_default")]
     #[serde(alias = "votes")]
     pub(in crate::save) granted: Option<BTreeSet<NodeId>>,
-    /// Nodes that refused their vote.
+    /// Servers that refused their vote.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) refused: BTreeSet<NodeId>,
     /// A leader's replication progress. By default nothing is known of a follower.
@@ -180,7 +180,7 @@ pub(in crate::save) struct NodeFile {
     /// Latest cluster time that the leader appended, and its clock reading at that moment.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) stamped: Option<(ClusterTime, LocalTime)>,
-    /// Requests that the node forwarded to a leader and that have no response yet, oldest first.
+    /// Requests that the server forwarded to a leader and that have no response yet, oldest first.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) passed_on: List<ForwardedRequest, LIST_LENGTH_MAX>,
     /// Requests that were forwarded to this current or former leader, with their outcomes.
@@ -192,7 +192,7 @@ pub(in crate::save) struct NodeFile {
     /// Time of the last message from a leader.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) heard: Option<LocalTime>,
-    /// Time at which the node last had proof that it can reach a majority.
+    /// Time at which the server last had proof that it can reach a majority.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) contact: Option<LocalTime>,
     /// Time since which client requests have been waiting without the log making progress.
@@ -224,7 +224,7 @@ pub(in crate::save) struct NodeFile {
     /// Last entry that would survive a power failure. By default the last entry.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) durable: Option<LogIndex>,
-    /// Time at which the timer expires: a leader's heartbeat timer, or any other node's election
+    /// Time at which the timer expires: a leader's heartbeat timer, or any other server's election
     /// timer. By default the timer starts now.
     #[serde(skip_serializing_if = "is_default", serialize_with = "serialize_without_some")]
     pub(in crate::save) timer: Option<Seconds>,
@@ -237,19 +237,19 @@ pub(in crate::save) struct NodeFile {
     /// Number of address changes.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) moves: u64,
-    /// Version of the node's own route. By default the first one of this start.
+    /// Version of the server's own route. By default the first one of this start.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) route_version: Option<RouteVersion>,
-    /// Known routes. By default those to all nodes.
+    /// Known routes. By default those to all servers.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) routes: Option<List<(NodeId, KnownRoute), LIST_LENGTH_MAX>>,
     /// Time and order of the next round of gossip. By default after a random pause.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) gossip: Option<(VirtualTime, u64)>,
-    /// Last entry of the snapshot that the node is taking.
+    /// Last entry of the snapshot that the server is taking.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) taking: Option<LogIndex>,
-    /// Time and order of that snapshot's completion. Omitted if it completed while the node was
+    /// Time and order of that snapshot's completion. Omitted if it completed while the server was
     /// frozen.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) taking_due: Option<(VirtualTime, u64)>,
@@ -262,7 +262,7 @@ pub(in crate::save) struct NodeFile {
     /// Messages that wait for one of these writes.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) held: List<HeldMessageFile, LIST_LENGTH_MAX>,
-    /// Events that wait for a frozen node.
+    /// Events that wait for a frozen server.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) backlog: List<BacklogImage, LIST_LENGTH_MAX>,
     /// Client requests without a known outcome.
@@ -316,7 +316,7 @@ pub(in crate::save) struct ProposalFile {
     pub(in crate::save) term: Term,
 }
 
-/// Counters of a node.
+/// Counters of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "NodeCounters", deny_unknown_fields, default)]
 pub(in crate::save) struct NodeCountersFile {

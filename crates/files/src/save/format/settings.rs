@@ -20,9 +20,9 @@ pub(in crate::save) struct SettingsFile {
     pub(in crate::save) link: LinkSettingsFile,
     /// Settings of all disks.
     pub(in crate::save) disk: DiskSettingsFile,
-    /// Sizes of messages, and when nodes take snapshots.
+    /// Sizes of messages, and when servers take snapshots.
     pub(in crate::save) limits: LimitsFile,
-    /// Whether a node asks before it starts an election (thesis §9.6).
+    /// Whether a server asks before it starts an election (thesis §9.6).
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) pre_vote: Switch,
     /// Whether a leader without a majority steps down (thesis §6.2).
@@ -31,10 +31,10 @@ pub(in crate::save) struct SettingsFile {
     /// Whether learners become voters when they have caught up.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) auto_promote: Switch,
-    /// Whether nodes forward client requests to the leader.
+    /// Whether servers forward client requests to the leader.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) reroute: Switch,
-    /// Whether nodes exchange addresses by gossip.
+    /// Whether servers exchange addresses by gossip.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) gossip: Switch,
     /// Whether leaders answer reads with a lease (thesis §6.4.1).
@@ -111,10 +111,10 @@ pub(in crate::save) struct LimitsFile {
     pub(in crate::save) uncommitted_bytes: u64,
     /// Maximum size of a snapshot chunk.
     pub(in crate::save) snapshot_piece_bytes: u64,
-    /// Number of entries after which nodes take a snapshot. By default never.
+    /// Number of entries after which servers take a snapshot. By default never.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) snapshot_entries: Option<u64>,
-    /// Size of entries after which nodes take a snapshot. By default never.
+    /// Size of entries after which servers take a snapshot. By default never.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) snapshot_bytes: Option<u64>,
     /// Number of entries that stay in the log behind a snapshot.

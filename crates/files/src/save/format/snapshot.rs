@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::super::scalar::{BoundedMap, TextOrBytes, is_default};
 use super::{ConfigurationFile, LIST_LENGTH_MAX};
 
-/// A node's current snapshot.
+/// A server's current snapshot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Snapshot", deny_unknown_fields)]
 pub(in crate::save) struct SnapshotFile {

@@ -236,7 +236,7 @@ fn check_fields_fit_role_and_state(file: &NodeFile) -> Result<(), SaveProblem> {
     if file.state == Condition::Down {
         ensure(
             !has_volatile_state && !has_pending_writes,
-            "a node that is down has only what is on its disk: term, vote, snapshot and log",
+            "a server that is down has only what is on its disk: term, vote, snapshot and log",
         )?;
     }
 
@@ -264,7 +264,7 @@ fn check_fields_fit_role_and_state(file: &NodeFile) -> Result<(), SaveProblem> {
     }
 
     if file.state != Condition::Frozen {
-        ensure(file.backlog.is_empty(), "only a frozen node has a `backlog`")?;
+        ensure(file.backlog.is_empty(), "only a frozen server has a `backlog`")?;
     }
     if has_pending_writes {
         ensure(

@@ -17,7 +17,7 @@ pub(super) fn build_routes(id: NodeId, file: &NodeFile, image: &WorldImage) -> R
     };
     ensure(
         first_version.is_possible(),
-        "it has started more often than any node can",
+        "it has started more often than any server can",
     )?;
 
     let default_routes = image.usual_routes(id, incarnation);

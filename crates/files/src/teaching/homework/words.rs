@@ -224,7 +224,7 @@ pub const COMMANDS: &[(&str, &str)] = &[
         "UncommittedLimit(bytes: 64)",
         "a leader with more refuses commands",
     ),
-    ("Chunk(bytes: 8)", "the largest piece of a snapshot in a message"),
+    ("Chunk(bytes: 8)", "the largest chunk of a snapshot in a message"),
     (
         "AutoPromote(On)",
         "learners become voters when they have caught up",

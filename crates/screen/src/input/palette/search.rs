@@ -304,8 +304,8 @@ fn list_command_details(command: &PaletteCommand, scope: &CommandScope<'_>) -> V
     if command.syntax.split([' ', '[', ']']).any(|part| part == "N") {
         details.push("N is a server's number or name, or leader".to_owned());
     }
-    if command.syntax.contains("NODES") {
-        details.push("NODES is one server or several, such as leader or 2,3".to_owned());
+    if command.syntax.contains("SERVERS") {
+        details.push("SERVERS is one server or several, such as leader or 2,3".to_owned());
     }
 
     if !command.aliases.is_empty() {

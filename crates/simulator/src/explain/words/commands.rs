@@ -178,8 +178,8 @@ fn describe_uncommitted_limit(max_bytes: u64) -> LineDraft {
 
 /// Returns e.g. the line `you split snapshots into pieces of 32 bytes`.
 fn describe_snapshot_chunk_size(bytes: u64) -> LineDraft {
-    new_cluster_action_line(format!("you split snapshots into pieces of {bytes} bytes")).with_reason(
-        "A snapshot is sent in pieces, so that messages stay small and heartbeats continue",
+    new_cluster_action_line(format!("you split snapshots into chunks of {bytes} bytes")).with_reason(
+        "A snapshot is sent in chunks, so that messages stay small and heartbeats continue",
         "§7, Figure 13",
     )
 }

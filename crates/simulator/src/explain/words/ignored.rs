@@ -62,7 +62,7 @@ fn format_ignore_reason(server: ServerName<'_>, reason: IgnoreReason) -> String 
         } => format!("term {message_term} is over, the current term is {current_term}"),
         IgnoreReason::WrongRole { role } => format!("{server} is {}", format_role_with_article(role)),
         IgnoreReason::OutOfDate => "it contains nothing new".to_owned(),
-        IgnoreReason::OutOfPlace => "it needs another piece first".to_owned(),
+        IgnoreReason::OutOfPlace => "it needs another chunk first".to_owned(),
         IgnoreReason::Quiet(blocker) => explain_election_blocker(server, blocker),
         IgnoreReason::NotForUs => "it is for another server".to_owned(),
         IgnoreReason::NotAMember => "the sender is not a member".to_owned(),

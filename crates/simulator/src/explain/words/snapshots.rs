@@ -115,7 +115,7 @@ pub(crate) fn describe_chunk_acknowledged(
             format_transfer_progress(received_bytes, total_bytes)
         ))
         .with_reason(
-            "A snapshot is sent in pieces, and each piece is acknowledged",
+            "A snapshot is sent in chunks, and each chunk is acknowledged",
             "§7, Figure 13",
         )
         .with_fact(format_transfer_progress(received_bytes, total_bytes))
@@ -131,11 +131,11 @@ pub(crate) fn describe_snapshot_transfer_resumed(
     let short = format!("{leader} resends from byte {received_bytes} to {follower}");
     LineDraft::new_step(leader, short)
         .with_long_form(format!(
-            "{leader} resends a piece to {follower}, which has {}",
+            "{leader} resends a chunk to {follower}, which has {}",
             format_transfer_progress(received_bytes, total_bytes)
         ))
         .with_reason(
-            "The response to a later round does not include this piece, so it was lost",
+            "The response to a later round does not include this chunk, so it was lost",
             "§7, Figure 13",
         )
         .with_fact(format!(
@@ -155,13 +155,13 @@ pub(crate) fn describe_chunk_received(
     received_bytes: u64,
     total_bytes: u64,
 ) -> LineDraft {
-    LineDraft::new_step(follower, format!("{follower} gets a piece of the snapshot"))
+    LineDraft::new_step(follower, format!("{follower} gets a chunk of the snapshot"))
         .with_long_form(format!(
             "{follower} has received {} of {leader}'s snapshot, which ends at entry {}",
             format_transfer_progress(received_bytes, total_bytes),
             last_included.index
         ))
-        .with_reason("A follower collects the pieces in order", "Figure 13")
+        .with_reason("A follower collects the chunks in order", "Figure 13")
         .with_fact(format_transfer_progress(received_bytes, total_bytes))
         .with_fact(format!(
             "last included: index {}, term {}",

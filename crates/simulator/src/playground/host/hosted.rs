@@ -241,7 +241,7 @@ impl<M: Inspect + Default> HostedNode<M> {
             let text = panic
                 .message
                 .as_deref()
-                .unwrap_or("the node panicked without a message");
+                .unwrap_or("the server panicked without a message");
             HostResponse::Failed(format!("internal error: {text}"))
         })
     }

@@ -291,7 +291,7 @@ impl<M: Inspect + Default> World<M> {
                 .any(|message| has_snapshot_after(message, applied))
         {
             return Err(CommandError::Setting(
-                "a history can't start here, because a snapshot has entries that no running node has applied",
+                "a history can't start here, because a snapshot has entries that no running server has applied",
             ));
         }
 

@@ -219,7 +219,7 @@ pub enum BacklogImage {
 #[derive(Debug, thiserror::Error)]
 pub enum ImageError {
     /// The nodes are not numbered from 1, or there are too many.
-    #[error("the nodes must be numbered 1, 2, 3, … up to {NODES_MAX} at most")]
+    #[error("the servers must be numbered 1, 2, 3, … up to {NODES_MAX} at most")]
     Nodes,
     /// A problem of the world as a whole.
     #[error("{0}")]
@@ -412,7 +412,7 @@ impl<M: Inspect + Default> World<M> {
         let (disk, routes) = match (&dump, &server.stopped) {
             (Some(dump), _) => (dump.disk.image(), dump.routes.clone()),
             (None, Some(stopped)) => (stopped.disk.image(), stopped.routes.clone()),
-            (None, None) => unreachable!("the world keeps the disk of a stopped node"),
+            (None, None) => unreachable!("the world keeps the disk of a stopped server"),
         };
         Ok(NodeImage {
             id,

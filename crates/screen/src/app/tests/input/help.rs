@@ -27,7 +27,7 @@ fn assert_help_answers(subject: &str, answer: &str) {
 
 #[test]
 fn help_for_a_synonym_shows_its_command() {
-    assert_help_answers("revive", ":restart N");
+    assert_help_answers("revive", ":restart SERVERS");
 }
 
 #[test]
@@ -35,13 +35,13 @@ fn help_for_a_synonym_shows_its_command() {
 fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
     for (subject, answer) in [
         ("partition", "example: partition 1,2|3,4,5"),
-        ("revive", ":restart N"),
+        ("revive", ":restart SERVERS"),
         ("put", ":propose [N] TEXT"),
         ("member add", ":join"),
         ("C", "cut its power"),
         ("space", "run or pause"),
         ("add a member", ":join [via N]"),
-        ("snapshots", ":snapshot NODES"),
+        ("snapshots", ":snapshot SERVERS"),
         ("how do I crash a server?", ":crash N"),
         ("one-vote", "one-vote-per-term"),
         ("parittion", ":partition GROUPS"),
@@ -77,7 +77,7 @@ fn the_search_finds_each_command_first_by_its_name() {
 fn esc_returns_to_where_the_search_began() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_text("?/snapshot");
-    assert!(render_screen(&mut keyboard, 80, 24).contains(":snapshot NODES"));
+    assert!(render_screen(&mut keyboard, 80, 24).contains(":snapshot SERVERS"));
     assert!(keyboard.press("Esc").app.workspace.view.overlay.is_some());
 
     keyboard.press("Esc").type_text(":help commands").press("Enter");

@@ -84,7 +84,7 @@ impl<M: Inspect + Default> World<M> {
                 "there must be at least one entry between two snapshots",
             ),
             Command::Chunk { bytes } => {
-                check_setting(*bytes > 0, "a piece of a snapshot has at least one byte")
+                check_setting(*bytes > 0, "a chunk of a snapshot has at least one byte")
             }
             Command::Thaw(id) => match self.condition(*id)? {
                 Condition::Frozen => Ok(()),

@@ -36,7 +36,7 @@ impl WorldImage {
     fn validate_parts(&self, count: u64) -> CheckResult {
         ensure(
             (1..=count).contains(&self.founders),
-            "`founders` must be between 1 and the number of nodes",
+            "`founders` must be between 1 and the number of servers",
         )?;
         self.validate_node_ids()?;
 
@@ -81,14 +81,14 @@ impl WorldImage {
         let mut states = self.processes().map(|(_, process)| &process.memory.state);
         ensure(
             states.all(names_only_possible_nodes),
-            "a node's state contains an impossible server ID",
+            "a server's state contains an impossible server ID",
         )
     }
 
     fn validate_links(&self, exists: impl Fn(&LinkId) -> bool) -> CheckResult {
         ensure(
             self.links.keys().all(exists),
-            "a link must connect two different nodes of the cluster",
+            "a link must connect two different servers of the cluster",
         )?;
         let mut settings = self.links.values().filter_map(|link| link.settings);
         ensure(
@@ -103,7 +103,7 @@ impl WorldImage {
         let covers_all_nodes = named.is_empty() || distinct.len() == self.nodes.len();
         ensure(
             distinct.len() == named.len() && named.iter().all(exists) && covers_all_nodes,
-            "the partition must name every node once",
+            "the partition must name every server once",
         )
     }
 
@@ -124,7 +124,7 @@ impl WorldImage {
         let mut in_flight = self.messages.iter().map(|message| &message.envelope);
         ensure(
             in_flight.all(|envelope| link_exists(&(envelope.from, envelope.to))),
-            "a message must travel between two different nodes of the cluster",
+            "a message must travel between two different servers of the cluster",
         )?;
         ensure(
             self.unsent_envelopes()
@@ -140,7 +140,7 @@ impl WorldImage {
                 ),
                 Message::InstallSnapshot(request) => ensure(
                     request.end().is_some(),
-                    "a piece of a snapshot goes past the end of the snapshot",
+                    "a chunk of a snapshot goes past the end of the snapshot",
                 ),
                 _ => Ok(()),
             })
@@ -151,15 +151,18 @@ impl WorldImage {
     fn validate_routes(&self, exists: impl Fn(&NodeId) -> bool) -> CheckResult {
         for node in &self.nodes {
             let has_own_address = node.routes.own().address == address_of(node.id, node.moves);
-            ensure(node.routes.id() == node.id, "a node has another node's routes")?;
-            ensure(has_own_address, "a node's own route has the wrong address")?;
+            ensure(
+                node.routes.id() == node.id,
+                "a server has another server's routes",
+            )?;
+            ensure(has_own_address, "a server's own route has the wrong address")?;
 
             let should_gossip = self.settings.gossip && node.process.is_some();
             match node.gossip {
-                None => ensure(!should_gossip, "a running node has no next round of gossip")?,
+                None => ensure(!should_gossip, "a running server has no next round of gossip")?,
                 Some(_) => ensure(
                     should_gossip,
-                    "only running nodes gossip, and only if gossip is on",
+                    "only running servers gossip, and only if gossip is on",
                 )?,
             }
         }
@@ -176,7 +179,7 @@ impl WorldImage {
         )?;
         ensure(
             self.joining.values().all(exists),
-            "a new server has asked to join at a node that does not exist",
+            "a new server has asked to join at a server that does not exist",
         )
     }
 
@@ -204,7 +207,7 @@ impl WorldImage {
         in_backlogs.sort_unstable();
         ensure(
             in_backlogs.into_iter().eq(expected),
-            "the backlogs must list exactly the messages that wait for frozen nodes",
+            "the backlogs must list exactly the messages that wait for frozen servers",
         )
     }
 
