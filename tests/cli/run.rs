@@ -151,8 +151,8 @@ fn piped_output_is_not_truncated() {
     )]);
     let told = raft_play_in(folder.path(), "run --seed 1 --for 2s --commands long.ron").out;
     for end in [
-        "it still leads, to answer a read (round ",
-        "answers its client: {1 2 3 4 5}>{1 2 3}",
+        "before it answers, the leader checks that it still leads",
+        "and new voters S1 S2 S3: joint consensus",
         "very last word",
     ] {
         assert!(told.contains(end), "{end:?} in {told}");

@@ -409,7 +409,9 @@ fn histories_logs_and_recordings_are_read() {
         fs::write(folder.path().join("recording.ron"), text).unwrap();
         let (_, story) = raft_play(&folder, &["run", "recording.ron"]);
         for line in texts(&expected["story"]) {
-            // Today, an entry has its command beside its index, before the colon.
+            // Today, a change of members is in words.
+            let line = &line.replace("({1 2})", "(promote S2)");
+            // An entry has its command beside its index, before the colon.
             let (event, reason) = line.split_once(':').unwrap_or((line, ""));
             let is_told = |told: &str| told.contains(event) && told.contains(reason);
             assert!(story.lines().any(is_told), "{line}");

@@ -189,7 +189,7 @@ fn reports_cut_link_only_once_until_healed() {
         TraceEvent::Commanded(Command::Heal),
         entry(),
     ]);
-    let loss_line = "S3's entry 5 (no-op) does not reach S1: the link is cut";
+    let loss_line = "S3's entry 5 (term 4) does not reach S1: the link is cut";
     assert_eq!(long, [loss_line, "you heal the network", loss_line]);
 }
 

@@ -100,7 +100,7 @@ fn narrates_proposal_from_command_to_answer() {
     assert_eq!(
         long[earlier_line_count..],
         [
-            "S3's own disk has entry 5 (no-op): its copy counts now toward a majority",
+            "S3's own disk has entry 5 (term 4): its copy counts now toward a majority",
             "S3 commits entries 1–5: 3 of 5 voters acknowledged them (§5.4.2)",
             "you propose x=4 at S3",
             "S3 appends entry 6 (x=4) and sends it. It is not on disk yet",
