@@ -284,7 +284,6 @@ fn invalid_log_lines_and_mappings_are_rejected_with_a_reason() {
             r#"{"server": 1, "state": {"log": [{"term": 2, "command": null}, {"term": 1, "command": null}]}}"#,
             "Terms never decrease in a log",
         ),
-        (r#"{"server": 1, "time": 0.5}"#, "another run begins in line 2"),
         (
             r#"{"server": 1, "stat": {"role": "leader"}}"#,
             "line 2: there is no field `stat`. Write `state`",

@@ -168,12 +168,12 @@ fn each_story_ends_in_its_harm_and_the_rule_prevents_it() {
         assert!(saved.image.settings.rules.broken().eq([rule]), "{rule}");
 
         let fork = scene.past.as_ref().unwrap().branches[1].commands[0].at;
-        let end = play_scene(&scene, story.rule, None);
+        let end = play_scene(&scene, story.rule.whole(), None);
         if !shows_harm(story.harm, &end) {
             faults.push(format!("{rule}: no harm: {end}"));
         }
         for at in [scene.save.image.now, fork] {
-            let end = play_scene(&scene, story.rule, Some(at));
+            let end = play_scene(&scene, story.rule.whole(), Some(at));
             if shows_harm(story.harm, &end) || !end.is_sound {
                 faults.push(format!("{rule}: harm with the rule from {at} on: {end}"));
             }

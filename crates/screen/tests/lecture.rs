@@ -81,8 +81,8 @@ impl Store for SceneStore {
         Err(Refusal::Failed("not in this test".to_owned()))
     }
 
-    fn save_automatic(&mut self, _: &str, _: &SavedRun) -> Result<PathBuf, String> {
-        Err("not in this test".to_owned())
+    fn save_automatic(&mut self, name: &str, _: &SavedRun) -> Result<PathBuf, String> {
+        Ok(name.into())
     }
 
     fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, String>> {

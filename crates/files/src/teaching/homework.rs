@@ -4,7 +4,7 @@
 //! are [`Condition`](crate::lesson::Condition)s:
 //!
 //! ```
-//! # crate::teaching::homework::Task::parse(r#"
+//! # raft_play_files::teaching::homework::Task::parse(r#"
 //! (
 //!     title: "A lost entry",
 //!     notes: ["A leader appends x=lost, but in the end no server has it. How is that possible?"],

@@ -3,7 +3,7 @@
 //! A lecture is a file, or a list of names such as `election,split-vote,figure-8`:
 //!
 //! ```
-//! # crate::teaching::lecture::Lecture::parse(r#"
+//! # raft_play_files::teaching::lecture::Lecture::parse(r#"
 //! (
 //!     title: "Raft on Thursday",
 //!     scenes: [
