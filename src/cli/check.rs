@@ -17,7 +17,7 @@ use raft_play_files::save::{BYTES_MAX, Past, SaveFolders, SavedRun, Template};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
 use raft_play_files::teaching::slides::{
-    AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lesson, find_notes_without_slides,
+    AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lecture, find_notes_without_slides,
     find_scene_nodes_line, find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
     rehearse_script_for_findings,
 };
@@ -259,7 +259,7 @@ fn check_saved_scene(
 
 /// Turns the bookmarks of a run into slides, and returns a finding for each text that doesn't fit.
 fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
-    let exported_lecture = export_run_as_lesson(past, run.labels(), name, FirstSlideMoment::Start)
+    let exported_lecture = export_run_as_lecture(past, run.labels(), name, FirstSlideMoment::Start)
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
     let lecture = raft_play_screen::store::markdown::compile_exported_lecture(&exported_lecture, name)
         .map_err(CliError::Usage)?;

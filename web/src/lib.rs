@@ -62,7 +62,7 @@ use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::quiz;
-use raft_play_files::teaching::slides::{SlideAddress, is_lesson, unpack_lesson};
+use raft_play_files::teaching::slides::{SlideAddress, is_markdown_lecture, unpack_lecture};
 use raft_play_screen::app::host_calls::NoteJump;
 use raft_play_screen::app::{App, AppRequest, Start};
 use raft_play_screen::cluster::session::RewindableCluster;
@@ -288,7 +288,7 @@ impl Lab {
     #[wasm_bindgen(js_name = addFile)]
     pub fn add_file(&mut self, name: String, text: String) -> bool {
         let text = raft_play_files::save::text::tidy(text);
-        let is_lecture = is_lesson(&name, &text) || Lecture::in_text(&text, &name).is_some();
+        let is_lecture = is_markdown_lecture(&name, &text) || Lecture::in_text(&text, &name).is_some();
         self.uploads.borrow_mut().insert(name, text);
         is_lecture
     }
@@ -301,7 +301,7 @@ impl Lab {
             .uploads
             .borrow()
             .get(&name)
-            .is_some_and(|text| is_lesson(&name, text));
+            .is_some_and(|text| is_markdown_lecture(&name, text));
         let opening = if is_markdown_file {
             Opening::Lecture(name, (1, 1))
         } else {
@@ -580,7 +580,7 @@ impl Lab {
 
         match self.app.take_request()? {
             AppRequest::Copy(code) => {
-                let is_markdown = unpack_lesson(&code).is_some();
+                let is_markdown = unpack_lecture(&code).is_some();
                 Some(to_json(&PageActionRequest::Copy { code, is_markdown }))
             }
             AppRequest::Repaint => {

@@ -11,7 +11,7 @@ use raft_play_files::save::{self, DocumentError, Overwrite, SaveError, SaveFolde
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
-use raft_play_files::teaching::slides::{PictureError, data_in, is_lesson};
+use raft_play_files::teaching::slides::{PictureError, data_in, is_markdown_lecture};
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::history::Slots;
@@ -176,7 +176,7 @@ impl Store for BrowserStore {
     /// Returns the text of the uploaded file with this name, if it is a Markdown lecture.
     fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
         self.read_upload(name)
-            .filter(|text| is_lesson(name, text))
+            .filter(|text| is_markdown_lecture(name, text))
             .map(Ok)
     }
 

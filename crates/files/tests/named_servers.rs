@@ -5,7 +5,7 @@ use raft_play_files::language::{CanonicalLine, CommandLookupEntry, CommandVocabu
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
 use raft_play_files::teaching::slides::{
-    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, export_run_as_lesson,
+    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, export_run_as_lecture,
 };
 use raft_simulator::playground::{ClusterView, Command, MachineVtable};
 
@@ -58,7 +58,7 @@ fn exported_lecture_uses_custom_names_and_replays_the_same_run() {
         let mut past = Past::new(Some(Begun::Save(Box::new(start.save.clone()))));
         past.extend(run.commands.clone(), run.until, run.events);
         past.bookmarks.push(("End".to_owned(), past.shown));
-        let written = export_run_as_lesson(
+        let written = export_run_as_lecture(
             &past,
             start.labels.as_ref(),
             "lesson.md",

@@ -6,7 +6,7 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::{SaveFolders, SavedRun};
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
 use raft_play_files::teaching::possible::State;
-use raft_play_files::teaching::slides::{SlideAddress, find_included_lesson_text};
+use raft_play_files::teaching::slides::{SlideAddress, find_included_lecture_text};
 use raft_play_screen::app::Start;
 use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::state::opening::Opening;
@@ -296,7 +296,7 @@ fn opening_for_unmodified_subject(start: &RunStartSpec, args: &ScreenArgs) -> Op
         RunSubject::Code(code) => Opening::Code(code),
         RunSubject::Slides(name) => {
             // Without `--lecture`, a Markdown lecture opens for a student who goes through it alone.
-            let is_scene_list = find_included_lesson_text(&name).is_none() && !Path::new(&name).exists();
+            let is_scene_list = find_included_lecture_text(&name).is_none() && !Path::new(&name).exists();
             if args.lecture.is_some() || is_scene_list {
                 Opening::Lecture(name, args.from.unwrap_or(SlideAddress::FIRST).numbers)
             } else {

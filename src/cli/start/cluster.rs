@@ -14,7 +14,7 @@ use raft_play_files::save::{Past, SCENES, Save, SaveFolders, SavedRun, share};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
 use raft_play_files::teaching::possible::State;
-use raft_play_files::teaching::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lesson};
+use raft_play_files::teaching::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lecture};
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{
     HostKind, MachineVtable, ProgramSource, Settings, TimedCommand, World, has_figure_2, stored_nodes_of,
@@ -314,8 +314,8 @@ fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliEr
     const NAME_IN_MESSAGES: &str = "the share code";
 
     let to_cli_error = |error: ShareError| CliError::Share(error.to_string());
-    if let Some(unpacked) = unpack_lesson(code) {
-        let lecture = slides::compile_shared_lesson(&unpacked.map_err(to_cli_error)?)?;
+    if let Some(unpacked) = unpack_lecture(code) {
+        let lecture = slides::compile_shared_lecture(&unpacked.map_err(to_cli_error)?)?;
         return slides::prepare_lecture_clusters(lecture, NAME_IN_MESSAGES);
     }
 

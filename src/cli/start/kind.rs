@@ -3,7 +3,7 @@
 use raft_play_files::language::typed_logs::{has_clashing_names, has_numbered_rows};
 use raft_play_files::save::{SaveFolders, place_of};
 use raft_play_files::teaching::possible::typed::is_text_of_typed_logs;
-use raft_play_files::teaching::slides::{ParsedCommandScript, is_lesson};
+use raft_play_files::teaching::slides::{ParsedCommandScript, is_markdown_lecture};
 use raft_play_syntax::skip_blank;
 
 use super::slides::with_compile_host;
@@ -61,7 +61,7 @@ const IDENTIFYING_FIELDS: [(&str, FileKind); 16] = [
 impl FileKind {
     /// Detects the kind of the file `name` from its `text`.
     pub(super) fn detect(save_folders: &SaveFolders, name: &str, text: &str) -> Self {
-        if is_lesson(name, text) {
+        if is_markdown_lecture(name, text) {
             return Self::Markdown;
         }
         // `(1,x=3) (2,y=1) / (1,x=3)` begins like RON, but no field has a number as its name.

@@ -7,9 +7,9 @@ use raft_play_files::save::SavedRun;
 use raft_play_files::teaching::slides::{CompiledLecture, SlideClusterSetup};
 
 #[cfg(feature = "tui")]
-pub(super) use self::with_screen::{compile_shared_lesson, load_lectures, with_compile_host};
+pub(super) use self::with_screen::{compile_shared_lecture, load_lectures, with_compile_host};
 #[cfg(not(feature = "tui"))]
-pub(super) use self::without_screen::{compile_shared_lesson, load_lectures, with_compile_host};
+pub(super) use self::without_screen::{compile_shared_lecture, load_lectures, with_compile_host};
 use super::WorldSource;
 use super::cluster::PreparedCluster;
 use super::script::{ScriptCommands, ScriptForm, fail_on_mistakes_or_get_remarks, segment_to_script};
@@ -124,7 +124,7 @@ mod with_screen {
     use raft_play_files::teaching::lecture::Lecture;
     use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
     use raft_play_files::teaching::slides::{
-        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, export_run_as_lesson,
+        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, export_run_as_lecture,
         has_exportable_bookmarks,
     };
 
@@ -146,8 +146,8 @@ mod with_screen {
 
     /// Compiles the Markdown of a lecture from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
-    pub(crate) fn compile_shared_lesson(text: &str) -> Result<CompiledLecture, CliError> {
-        Ok(raft_play_screen::store::markdown::compile_shared_lesson(text))
+    pub(crate) fn compile_shared_lecture(text: &str) -> Result<CompiledLecture, CliError> {
+        Ok(raft_play_screen::store::markdown::compile_shared_lecture(text))
     }
 
     /// Loads the lecture `name`. If it is a list of scenes, returns a lecture for each scene.
@@ -188,7 +188,7 @@ mod with_screen {
         let exported = match &run.past {
             // If the save has bookmarks, a lecture shows them in place of the notes.
             Some(past) if has_exportable_bookmarks(past) => {
-                export_run_as_lesson(past, run.labels(), name, FirstSlideMoment::Start)
+                export_run_as_lecture(past, run.labels(), name, FirstSlideMoment::Start)
                     .map_err(|error| invalid_scene(error.to_string()))?
             }
             // Otherwise, the lecture only opens the scene.
@@ -227,7 +227,7 @@ mod without_screen {
         Err(missing_screen_error())
     }
 
-    pub(crate) fn compile_shared_lesson(_text: &str) -> Result<CompiledLecture, CliError> {
+    pub(crate) fn compile_shared_lecture(_text: &str) -> Result<CompiledLecture, CliError> {
         Err(missing_screen_error())
     }
 

@@ -17,7 +17,7 @@ use raft_play_files::teaching::lookup::{
     Included, find_ambiguous_name_warning, find_included, is_included_lecture_or_task,
 };
 use raft_play_files::teaching::possible::State;
-use raft_play_files::teaching::slides::{has_markdown_extension, lecture_names, pack_lesson};
+use raft_play_files::teaching::slides::{has_markdown_extension, lecture_names, pack_lecture};
 
 use super::kind::{FileKind, contains_share_code};
 use super::script::ScriptText;
@@ -166,7 +166,7 @@ fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<Resolve
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
         // A piped lecture has no folder, so it is treated like a lecture from a link.
         FileKind::Markdown => {
-            let code = pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?;
+            let code = pack_lecture(&text).map_err(|error| CliError::Share(error.to_string()))?;
             RunSubject::Code(code)
         }
         FileKind::Save | FileKind::SceneList | FileKind::Unknown => {

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use super::homework::TaskText;
 use super::lecture::{self, Lecture};
-use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, find_included_lesson_text};
+use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, find_included_lecture_text};
 use crate::save::document::path_named;
 use crate::save::folders::is_path;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
@@ -39,7 +39,7 @@ pub fn find_included(name: &str) -> Option<Included> {
     if lecture::shipped_names().any(|scene_list| scene_list == name) {
         return Some(Included::SceneList);
     }
-    find_included_lesson_text(name).map(|_| Included::Markdown)
+    find_included_lecture_text(name).map(|_| Included::Markdown)
 }
 
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.

@@ -3,7 +3,7 @@
 //! Every code that a user can pass on comes from [`encode_for_students`]. Saves stay whole.
 
 use super::homework::TaskText;
-use super::slides::{CompiledLecture, LecturePart, pack_lesson, redact_private_text};
+use super::slides::{CompiledLecture, LecturePart, pack_lecture, redact_private_text};
 use crate::save::script::Script;
 use crate::save::share::{Begun, ShareError, Shared};
 use crate::save::{Save, SavedRun};
@@ -38,7 +38,7 @@ pub fn encode_for_students(material: SharedMaterial<'_>) -> Result<String, Share
             if redacted_text != text {
                 check_slides_are_equal(compile(text), compile(&redacted_text))?;
             }
-            pack_lesson(&redacted_text)
+            pack_lecture(&redacted_text)
         }
         SharedMaterial::Run(mut run) => {
             if let Some(task) = find_task_with_answers(&run.save) {

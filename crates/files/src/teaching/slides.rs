@@ -1,5 +1,4 @@
-//! Lectures in Markdown, with blocks of typed commands. Names such as `is_lesson` come from earlier
-//! releases. They mean such a lecture, and not a lesson of the course.
+//! Lectures in Markdown, with blocks of typed commands.
 //!
 //! Compiling a lecture [rehearses](crate::rehearsal) it. That finds its mistakes, and produces
 //! [`LectureSlide`]s whose commands have exact moments. The lecture player shows these slides.
@@ -47,7 +46,7 @@ pub use self::content::{
     TextStyle, parse_scene_note,
 };
 pub use self::finding::{AuthorFinding, SlideContentProblem};
-pub use self::link::{SlideAddress, pack_lesson, unpack_lesson};
+pub use self::link::{SlideAddress, pack_lecture, unpack_lecture};
 pub(crate) use self::markdown::redact_private_text;
 pub use self::markdown::strip_colon_and_comment;
 pub use self::picture::{
@@ -59,7 +58,7 @@ pub use self::slide::{
 };
 pub(crate) use self::transcript::extract_slide_transcripts;
 pub use self::write::{
-    ExportedLecture, FirstSlideMoment, LectureExportError, export_run_as_lesson, has_exportable_bookmarks,
+    ExportedLecture, FirstSlideMoment, LectureExportError, export_run_as_lecture, has_exportable_bookmarks,
 };
 use crate::save::SavedRun;
 use crate::teaching::lecture;
@@ -140,7 +139,7 @@ impl CompiledLecture {
 }
 
 /// Returns the text of the included Markdown lecture with this name.
-pub fn find_included_lesson_text(name: &str) -> Option<&'static str> {
+pub fn find_included_lecture_text(name: &str) -> Option<&'static str> {
     INCLUDED_MARKDOWN_LECTURES
         .iter()
         .find(|(lecture_name, _)| *lecture_name == name)
@@ -155,7 +154,7 @@ pub fn lecture_names() -> impl Iterator<Item = &'static str> {
 
 /// Returns the title of an included lecture, without rehearsing it.
 pub fn find_included_lecture_title(name: &str) -> Option<String> {
-    let Some(markdown) = find_included_lesson_text(name) else {
+    let Some(markdown) = find_included_lecture_text(name) else {
         let scene_lecture = Lecture::listed(name).ok()?;
         return Some(scene_lecture.title);
     };
@@ -183,7 +182,7 @@ fn has_extension(file_name: &str, extension: &str) -> bool {
 ///
 /// The name alone can't decide this. Earlier releases wrote saves under any name, and some editors
 /// add `.txt`.
-pub fn is_lesson(file_name: &str, text: &str) -> bool {
+pub fn is_markdown_lecture(file_name: &str, text: &str) -> bool {
     let is_save = skip_blank(text).starts_with('(') && text.trim_end().ends_with(')');
     !is_save && (has_markdown_extension(file_name) || has_raft_code_block(text))
 }

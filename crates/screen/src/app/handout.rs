@@ -2,7 +2,7 @@
 
 use raft_play_files::save::shipped_text;
 use raft_play_files::teaching::lecture::Lecture;
-use raft_play_files::teaching::slides::find_included_lesson_text;
+use raft_play_files::teaching::slides::find_included_lecture_text;
 use raft_server::machine::KeyValue;
 
 use super::{App, Start};
@@ -56,7 +56,7 @@ pub fn handout<S: Store + 'static>(
 
         // A teacher has the file of her own lecture, and its speaker notes are not for students.
         handout.source =
-            find_included_lesson_text(&prepared.lecture.name).filter(|text| *text == markdown.text);
+            find_included_lecture_text(&prepared.lecture.name).filter(|text| *text == markdown.text);
     }
 
     play_and_visit_each_slide(cx, *prepared, |cx, slide, position| {
@@ -88,7 +88,7 @@ fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
         if markdown.first_line_opening_file.is_some() {
             return None;
         }
-        if find_included_lesson_text(name) == Some(&markdown.text) {
+        if find_included_lecture_text(name) == Some(&markdown.text) {
             return Some(format!("lecture={name}"));
         }
         let code = markdown.encode_slides().ok()?;

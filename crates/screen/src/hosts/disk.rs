@@ -18,7 +18,7 @@ use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, TaskText};
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::slides::{
-    LECTURE_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
+    LECTURE_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_markdown_lecture,
     parse_path_within_folder,
 };
 use raft_simulator::playground::MachineVtable;
@@ -150,7 +150,7 @@ impl Store for SaveFolders {
         }
 
         match read_text(path, LECTURE_BYTES_MAX) {
-            Ok(text) if is_lesson(&name, &text) => Some(Ok(text)),
+            Ok(text) if is_markdown_lecture(&name, &text) => Some(Ok(text)),
             // The file may be too large for a lecture because an earlier release wrote a save
             // under this name. So report the error only if it doesn't load as a save either.
             Err(error) if has_markdown_extension(&name) && self.load(&name).is_err() => {

@@ -147,7 +147,7 @@ pub(crate) trait SaveFiles<W> {
 
     /// Compiles the text of a Markdown file. By default, the lecture can open only included scenes.
     fn compile_markdown(&self, _name: &str, text: &str) -> CompiledLecture {
-        super::markdown::compile_shared_lesson(text)
+        super::markdown::compile_shared_lecture(text)
     }
 
     /// If `without --save` wrote the save `name`, returns the rule whose story it tells.

@@ -11,7 +11,7 @@ use raft_play_files::teaching::lookup::find_distant_save_warning;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
 use raft_play_files::teaching::slides::{
     AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
-    find_included_lesson_text,
+    find_included_lecture_text,
 };
 use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
@@ -48,7 +48,7 @@ impl OpenMarkdownLecture {
     pub(crate) fn encode_slides(&self) -> Result<String, ShareError> {
         encode_for_students(SharedMaterial::Lecture {
             text: &self.text,
-            compile: compile_shared_lesson,
+            compile: compile_shared_lecture,
         })
     }
 }
@@ -144,7 +144,7 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
         return Some(file_text);
     }
 
-    let text = find_included_lesson_text(name)?;
+    let text = find_included_lecture_text(name)?;
     let is_hidden_by_save = !is_included_name(store, name) && can_load(store, name);
     if is_hidden_by_save {
         return None;
@@ -225,7 +225,7 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
 
 /// Compiles the Markdown in a share code. It can't open files, because its author must not be able
 /// to read the files of its readers.
-pub fn compile_shared_lesson(text: &str) -> CompiledLecture {
+pub fn compile_shared_lecture(text: &str) -> CompiledLecture {
     compile_without_files(text, "lesson", &|_| {
         Err("A lecture from a link can open only included scenes".to_owned())
     })

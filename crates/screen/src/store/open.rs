@@ -6,7 +6,7 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, Shared};
 use raft_play_files::teaching::course::{Course, Progress};
 use raft_play_files::teaching::lecture::Lecture;
-use raft_play_files::teaching::slides::unpack_lesson;
+use raft_play_files::teaching::slides::unpack_lecture;
 use raft_play_files::teaching::without::Counterexample;
 use raft_play_files::teaching::{possible, quiz};
 use raft_simulator::playground::{ImageError, WorldError};
@@ -209,7 +209,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 (LectureOrigin::Name(name.clone()), text)
             }
             Opening::Code(code) => {
-                let text = unpack_lesson(code)?.map_err(FileError::from);
+                let text = unpack_lecture(code)?.map_err(FileError::from);
                 (LectureOrigin::Code(code.clone()), text)
             }
             _ => return None,

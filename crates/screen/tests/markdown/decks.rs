@@ -6,7 +6,7 @@ use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::markdown::{compile_shared_lesson, read_file};
+use raft_play_screen::store::markdown::{compile_shared_lecture, read_file};
 use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::HostKind;
 
@@ -136,7 +136,7 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
         let text = [before, SLIDES, after].concat();
         assert_eq!(summarize_parts(&text)[0], ": Why? (Answer)", "{text}");
         assert_eq!(finding_lines(&text), remarks, "{text}");
-        assert_eq!(compile_shared_lesson(&text).parts[0].slides[0].note.show, "Why?");
+        assert_eq!(compile_shared_lecture(&text).parts[0].slides[0].note.show, "Why?");
     }
 
     for (before, after) in [
@@ -270,7 +270,7 @@ fn a_lecture_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         );
         assert_eq!(save(&format!("{path}.ron")), None, "{path}");
 
-        let from_link = compile_shared_lesson(&format!("```raft\nopen {path}.ron\n```\nA"));
+        let from_link = compile_shared_lecture(&format!("```raft\nopen {path}.ron\n```\nA"));
         assert!(
             from_link.findings[0].text.contains("only included scenes"),
             "{path}"

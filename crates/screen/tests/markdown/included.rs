@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_play_files::save::SaveFolders;
-use raft_play_files::teaching::slides::{find_included_lesson_text, lecture_names};
+use raft_play_files::teaching::slides::{find_included_lecture_text, lecture_names};
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
@@ -101,7 +101,7 @@ fn each_term_is_explained_before_a_picture_shows_it() {
 #[test]
 fn both_long_lectures_fit_and_have_short_slides_with_notes() {
     for name in ["raft-basics", "raft-in-practice"] {
-        let lecture = compile_markdown(find_included_lesson_text(name).unwrap());
+        let lecture = compile_markdown(find_included_lecture_text(name).unwrap());
         assert_eq!(lecture.findings, []);
         assert_eq!(find_overflowing_slides(&lecture), []);
 

@@ -1,7 +1,7 @@
 //! Each mistake in a lecture is reported with its line, and an untrusted lecture can do no harm.
 
 use raft_play_files::language::{CommandVocabulary, verbs};
-use raft_play_files::teaching::slides::pack_lesson;
+use raft_play_files::teaching::slides::pack_lecture;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::markdown::find_overflowing_slides;
@@ -161,7 +161,7 @@ fn a_shared_lecture_opens_no_file_and_slide_text_is_sanitized() {
     std::fs::write(&save, "(nodes: 2, notes: [\"Press `:quit`.\"])").unwrap();
 
     let mut student = Learner::new(folder.path());
-    let code = pack_lesson(&format!("```raft\nopen {}\n```", save.display())).unwrap();
+    let code = pack_lecture(&format!("```raft\nopen {}\n```", save.display())).unwrap();
     let error = student.app.open(Opening::Code(code)).unwrap_err();
     assert!(error.contains("only included scenes"), "{error}");
 

@@ -10,12 +10,12 @@ const LECTURE_PREFIX: &str = "rp2.";
 
 /// Encodes a whole Markdown lecture, with its speaker notes. For a code that others get, use
 /// `encode_for_students`.
-pub fn pack_lesson(text: &str) -> Result<String, ShareError> {
+pub fn pack_lecture(text: &str) -> Result<String, ShareError> {
     encode_share_code(LECTURE_PREFIX, text)
 }
 
 /// Decodes a Markdown lecture from a share code. Returns `None` for other kinds of code.
-pub fn unpack_lesson(code: &str) -> Option<Result<String, ShareError>> {
+pub fn unpack_lecture(code: &str) -> Option<Result<String, ShareError>> {
     let is_lecture = code.contains(LECTURE_PREFIX) && !code.contains(SHARE_PREFIX);
     is_lecture.then(|| decode_share_code(LECTURE_PREFIX, code))
 }

@@ -152,7 +152,7 @@ pub fn has_exportable_bookmarks(past: &Past) -> bool {
 /// Returns a Markdown lecture that replays the branch on the screen, with one slide per bookmark.
 ///
 /// The stem of `file_name` becomes the lecture's title.
-pub fn export_run_as_lesson(
+pub fn export_run_as_lecture(
     past: &Past,
     labels: Option<&LogTableLabels>,
     file_name: &str,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_play_files::save::Overwrite;
 use raft_play_files::save::scalar::brief;
 use raft_play_files::teaching::slides::{
-    ExportedLecture, FirstSlideMoment, export_run_as_lesson, is_saved_as_lecture,
+    ExportedLecture, FirstSlideMoment, export_run_as_lecture, is_saved_as_lecture,
 };
 
 use crate::activity::UserActivity;
@@ -79,7 +79,7 @@ fn convert_run_to_lecture<W: Playable>(
     let past = cx.capture_run_for_save().and_then(|run| run.past);
     let past = past.ok_or(UnsupportedError::LectureOfPrograms)?;
     let labels = cx.session.story().labels();
-    let exported = export_run_as_lesson(&past, labels, name, FirstSlideMoment::Bookmark)?;
+    let exported = export_run_as_lecture(&past, labels, name, FirstSlideMoment::Bookmark)?;
 
     // A run that exceeds the limits of a lecture must fail here, and not in front of the class.
     compile_exported_lecture(&exported, name).map_err(FileError::Invalid)?;

@@ -2,8 +2,8 @@
 
 use raft_play_files::teaching::lecture::{Lecture, LectureScene};
 use raft_play_files::teaching::slides::{
-    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, export_run_as_lesson,
-    has_exportable_bookmarks, lecture_names,
+    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem,
+    export_run_as_lecture, has_exportable_bookmarks, lecture_names,
 };
 
 use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
@@ -89,7 +89,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         // The saved story of a rule gets the same slides as `without RULE` in Markdown.
         let first_note_waits = opened.notes.first().is_some_and(|note| note.until.is_some());
         if first_note_waits && let Some(rule) = self.find_story_rule(&scene.name) {
-            let compiled = markdown::compile_shared_lesson(&format!("```raft\nwithout {rule}\n```"));
+            let compiled = markdown::compile_shared_lecture(&format!("```raft\nwithout {rule}\n```"));
             return Ok(LecturePart {
                 title,
                 ..into_first_part(compiled)
@@ -101,7 +101,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         if let Some(past) = past.filter(has_exportable_bookmarks) {
             let labels = opened.world.labels().cloned();
             let exported =
-                export_run_as_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
+                export_run_as_lecture(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
             let compiled =
                 markdown::compile_exported_lecture(&exported, &scene.name).map_err(FileError::Invalid)?;
             return Ok(into_first_part(compiled));
@@ -130,7 +130,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             LectureOrigin::Name(name) => (name.clone(), self.compile_markdown(name, &file.text)),
             LectureOrigin::Code(_) => (
                 "this lecture".to_owned(),
-                markdown::compile_shared_lesson(&file.text),
+                markdown::compile_shared_lecture(&file.text),
             ),
         };
         markdown::require_no_mistakes(&compiled, &name)?;

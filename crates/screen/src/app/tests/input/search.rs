@@ -14,7 +14,7 @@ use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::search::{SearchResult, SearchResultAction};
 use crate::state::servers::Servers;
-use crate::store::markdown::compile_shared_lesson;
+use crate::store::markdown::compile_shared_lecture;
 use crate::testing::Keyboard;
 
 fn search_results(keyboard: &Keyboard) -> Vec<SearchResult> {
@@ -81,7 +81,7 @@ fn every_search_field_gives_the_same_results() {
 #[test]
 fn each_passage_links_to_its_source() {
     let lectures =
-        BTreeMap::from(INCLUDED_MARKDOWN_LECTURES.map(|(name, text)| (name, compile_shared_lesson(text))));
+        BTreeMap::from(INCLUDED_MARKDOWN_LECTURES.map(|(name, text)| (name, compile_shared_lecture(text))));
     let course = Course::included();
     let mut defined: Vec<String> = glossary().iter().map(|entry| entry.names.join(", ")).collect();
     defined.extend(Property::ALL.iter().map(|guarantee| guarantee.title().to_owned()));
