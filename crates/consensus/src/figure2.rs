@@ -1,7 +1,7 @@
 //! Figure 2 of the paper, rule by rule.
 //!
 //! Read [`all_servers`], [`election`], [`follower`], [`leader`] and [`commit`], in this order. Each rule
-//! says what goes wrong without it. `raft-play without NAME` plays the story that it names.
+//! says what goes wrong without it. `raft-play without NAME` plays the counterexample that it names.
 //!
 //! On a first reading, you can skip three things:
 //!
@@ -9,7 +9,7 @@
 //! - `self.rules().keeps(…)` is true, unless that rule is switched off.
 //! - Hooks such as `init_leader_extension_state` lead to the [`extensions`](crate::extensions).
 //!
-//! `draft` sends a message, as soon as the state that it depends on is on disk.
+//! [`Raft::queue_message`] sends a message, as soon as the state that it depends on is on disk.
 //!
 //! **State**
 //!

@@ -148,7 +148,7 @@ impl Raft {
         out.clear();
         self.batch.now = LocalTime::default();
         self.state.persistent.log.seal();
-        self.draft_follower_messages();
+        self.queue_follower_messages();
         self.take_output(out);
     }
 

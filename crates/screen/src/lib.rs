@@ -18,7 +18,7 @@
 //! | [`describe`] | What does this moment mean? |
 //! | [`cluster`] | What runs, and at which time? |
 //!
-//! **This crate is internal to raft-play, and not meant for outside use.** Use `raft_play::ui`.
+//! **This crate is internal to raft-play, and not meant for outside use.**
 
 mod activity;
 pub mod app;

@@ -1,7 +1,7 @@
 //! Saving and opening clusters.
 //!
-//! The application sees only the traits in `files`. [`SimulatedFiles`](simulated::SimulatedFiles) implements them for
-//! simulated clusters, and leaves reading and writing to the host's [`Store`](simulated::Store).
+//! The application sees only the traits in `files`. [`SimulatedFiles`](simulated::SimulatedFiles) implements
+//! them for simulated clusters, and leaves reading and writing to the host's [`Store`](simulated::Store).
 
 pub(crate) mod autosaver;
 pub mod begin;

@@ -330,7 +330,7 @@ impl Raft {
         let is_removed = |id: &NodeId| !configuration.is_member(*id);
         let removed: Vec<NodeId> = leader.peers.keys().copied().filter(is_removed).collect();
         for peer in removed {
-            self.draft_heartbeat(peer);
+            self.queue_heartbeat(peer);
             let Role::Leader(leader) = &mut self.state.role else {
                 return;
             };
@@ -350,7 +350,7 @@ impl Raft {
         // next leader to learn it.
         let peers: Vec<NodeId> = leader.peers.keys().copied().collect();
         for peer in peers {
-            self.draft_heartbeat(peer);
+            self.queue_heartbeat(peer);
         }
 
         self.become_follower(None, observer);

@@ -111,14 +111,14 @@ impl Raft {
             return;
         }
 
-        // This begins a round: `draft_follower_messages` then sends each follower a message.
+        // This begins a round: `queue_follower_messages` then sends each follower a message.
         self.batch.heartbeat = Some(TimerChange::Restart);
         self.on_leader_heartbeat_tick(observer);
     }
 
-    /// Creates the messages that may be sent to each follower now. In a new round, a follower that gets
+    /// Queues the messages that may be sent to each follower now. In a new round, a follower that gets
     /// no entries gets a heartbeat. So does one that has forwarded a request which is now committed.
-    pub(crate) fn draft_follower_messages(&mut self) {
+    pub(crate) fn queue_follower_messages(&mut self) {
         let Role::Leader(leader) = &self.state.role else {
             return;
         };
@@ -149,12 +149,12 @@ impl Raft {
                 has_no_message = false;
             }
             if has_no_message && (is_round_begun || awaiting_commit.contains(&peer)) {
-                self.draft_heartbeat(peer);
+                self.queue_heartbeat(peer);
             }
         }
     }
 
-    pub(crate) fn draft_heartbeat(&mut self, peer: NodeId) {
+    pub(crate) fn queue_heartbeat(&mut self, peer: NodeId) {
         let message = match self.heartbeat_in_snapshot(peer) {
             Some(chunk) => Message::InstallSnapshot(chunk),
             None => Message::AppendEntries(self.heartbeat_for(peer)),

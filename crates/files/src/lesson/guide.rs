@@ -103,7 +103,8 @@ impl Guide {
         self.is_step_finished
     }
 
-    /// Like [`watch_step`](Self::watch_step), but also begins the current step again, and forgets what was done for it.
+    /// Like [`watch_step`](Self::watch_step), but also begins the current step again, and forgets what was
+    /// done for it.
     pub fn restart_step(&mut self, steps: &[SceneNote], step_index: usize, command_count: usize) {
         if let Some(step) = steps.get(step_index) {
             self.begin_step(step, step_index, command_count);

@@ -1,6 +1,6 @@
 //! "What goes wrong without this rule?": a counterexample for each rule, from `assets/without.ron`.
 //!
-//! A story is a list of actions. They are played once to find their times, and then become a scene
+//! A counterexample is a list of actions. They are played once to find their times, and then become a scene
 //! with a note for each action. A second branch repeats the actions with the rule switched on.
 //! `steps` turns that scene into the steps that the screen plays.
 
@@ -27,13 +27,13 @@ use crate::save::{self, Past, Save, SavedRun};
 const DEFAULT_ACTION_MS: u64 = 30;
 /// Time after each command that prepares the cluster.
 const SETTLE_TIME: Duration = Duration::from_millis(200);
-/// Extra time after the setup, so that the story begins between two heartbeats.
+/// Extra time after the setup, so that the counterexample begins between two heartbeats.
 const HEARTBEAT_OFFSET: Duration = Duration::from_millis(12);
 /// Time between the end of a note and the next action, so that the screen can stop between them.
 const NOTE_GAP: Duration = Duration::from_millis(1);
 const NANOS_PER_MILLI: u64 = 1_000_000;
 
-/// What goes wrong at the end of a story.
+/// What goes wrong at the end of a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Harm {
     /// Two leaders in a term.
@@ -96,7 +96,7 @@ pub struct Counterexample {
     /// False if S1 leads.
     #[serde(default)]
     leaderless: bool,
-    /// Commands before the story begins.
+    /// Commands before the counterexample begins.
     #[serde(default)]
     setup: Vec<Command>,
     /// The description of the cluster after them.
@@ -109,7 +109,7 @@ pub struct Counterexample {
     result: String,
 }
 
-/// One numbered step of a story: its text, its commands, and how long it lasts.
+/// One numbered step of a counterexample: its text, its commands, and how long it lasts.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[serde(rename = "Action")]
@@ -130,17 +130,17 @@ struct CounterexampleAction {
     saved: Option<String>,
 }
 
-/// Plays the actions of a story.
+/// Plays the actions of a counterexample.
 struct CounterexampleRecorder {
     rehearsal: Rehearsal,
     /// The message that an action has delayed, until a later action delivers it.
     held_message: Option<MessageId>,
 }
 
-/// The commands and times that result from playing a story without its rule.
+/// The commands and times that result from playing a counterexample without its rule.
 struct StoryRecording {
     commands: Vec<TimedCommand>,
-    /// The time at which each of the story's notes ends.
+    /// The time at which each of the counterexample's notes ends.
     note_ends: Vec<VirtualTime>,
     /// The time at which the second branch switches the rule on.
     fork_time: VirtualTime,
@@ -149,45 +149,51 @@ struct StoryRecording {
 }
 
 impl Counterexample {
-    /// Returns the stories of all rules. The basic rules (Figure 2 and §5)
-    /// come first, and the stories with leases last.
+    /// Returns the counterexamples of all rules. The basic rules (Figure 2 and §5)
+    /// come first, and the counterexamples with leases last.
     pub fn all() -> Vec<Self> {
-        let mut stories = Self::all_in_file_order().to_vec();
-        stories.sort_by_key(|story| {
-            let section = story.rule.section();
+        let mut counterexamples = Self::all_in_file_order().to_vec();
+        counterexamples.sort_by_key(|counterexample| {
+            let section = counterexample.rule.section();
             let is_basic = section == "Figure 2" || section.starts_with("§5");
-            (story.has_lease(), !is_basic)
+            (counterexample.has_lease(), !is_basic)
         });
-        stories
+        counterexamples
     }
 
-    /// Returns all stories in the order of their file. Printed quizzes depend on that order.
+    /// Returns all counterexamples in the order of their file. Printed quizzes depend on that order.
     pub(crate) fn all_in_file_order() -> &'static [Self] {
-        // The stories are cached, because the palette needs them on every keystroke.
-        static STORIES: LazyLock<Vec<Counterexample>> = LazyLock::new(|| {
-            let stories = save::ron_options().from_str(included!("assets/without.ron"));
-            stories.expect("a test reads all stories")
+        // The counterexamples are cached, because the palette needs them on every keystroke.
+        static COUNTEREXAMPLES: LazyLock<Vec<Counterexample>> = LazyLock::new(|| {
+            let counterexamples = save::ron_options().from_str(included!("assets/without.ron"));
+            counterexamples.expect("a test reads all stories")
         });
-        &STORIES
+        &COUNTEREXAMPLES
     }
 
-    /// Returns the story that shows what goes wrong without `rule`.
+    /// Returns the counterexample that shows what goes wrong without `rule`.
     pub fn of(rule: Rule) -> Self {
-        let story = Self::all_in_file_order().iter().find(|story| story.rule == rule);
-        story.expect("a test finds a story for each rule").clone()
+        let counterexample = Self::all_in_file_order()
+            .iter()
+            .find(|counterexample| counterexample.rule == rule);
+        counterexample
+            .expect("a test finds a story for each rule")
+            .clone()
     }
 
-    /// If `save` is exactly the scene of a story, returns that story's rule. After any edit, a save
-    /// counts as its author's own scene.
+    /// If `save` is exactly the scene of a counterexample, returns that counterexample's rule. After any
+    /// edit, a save counts as its author's own scene.
     pub fn identify_rule(save: &Save) -> Option<Rule> {
-        for story in Self::all_in_file_order() {
-            // Compare the notes first, because building a scene plays the whole story.
-            let story_notes = story.notes();
+        for counterexample in Self::all_in_file_order() {
+            // Compare the notes first, because building a scene plays the whole counterexample.
+            let counterexample_notes = counterexample.notes();
             let saved_notes = save.notes.iter().map(|note| &note.text);
-            let has_same_notes = saved_notes.take(story_notes.len()).eq(&story_notes);
+            let has_same_notes = saved_notes
+                .take(counterexample_notes.len())
+                .eq(&counterexample_notes);
 
-            if has_same_notes && story.scene().is_ok_and(|scene| scene.save == *save) {
-                return Some(story.rule);
+            if has_same_notes && counterexample.scene().is_ok_and(|scene| scene.save == *save) {
+                return Some(counterexample.rule);
             }
         }
         None
@@ -237,12 +243,12 @@ impl Counterexample {
         notes
     }
 
-    /// Returns the story as a scene at its beginning. Its first branch runs without the rule, and
+    /// Returns the counterexample as a scene at its beginning. Its first branch runs without the rule, and
     /// its second branch with it.
     ///
     /// # Errors
     ///
-    /// If the simulator does not do what the story says. A test plays all stories.
+    /// If the simulator does not do what the counterexample says. A test plays all counterexamples.
     pub fn scene(&self) -> Result<SavedRun, String> {
         let mut start = self.build_start_with_broken_rule()?;
         let recording = self.record_actions(&start)?;

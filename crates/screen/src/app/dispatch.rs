@@ -62,7 +62,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Calls the handler of an action, unless the state machine or the kind of cluster rules it out.
-    /// An action that needs the past of an opened save is dropped during the recovery.
+    /// An action that needs the past of an opened save is dropped if a short wait does not recover it.
     pub(super) fn dispatch(&mut self, action: Action) {
         let cx = &mut self.workspace;
         if let Some(refusal) = cx.view.servers.find_refusal(&action, cx.machine_vtable()) {

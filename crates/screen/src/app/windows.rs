@@ -1,6 +1,7 @@
 //! Opens the windows, and handles their input.
 //!
-//! A window's state is in its [`Overlay`](crate::state::overlay::Overlay), so a closed window leaves nothing behind.
+//! A window's state is in its [`Overlay`](crate::state::overlay::Overlay), so a closed window leaves nothing
+//! behind.
 
 pub(crate) mod command_palette;
 pub(crate) mod input;

@@ -510,7 +510,7 @@ impl<M: Inspect + Default> World<M> {
         self.nodes.keys().copied().filter_map(disk_override).collect()
     }
 
-    /// Returns the state machine that a world was created with.
+    /// Returns the state machine that the world was created with.
     #[doc(hidden)]
     pub fn machine_vtable(&self) -> &'static MachineVtable {
         self.machine_vtable
@@ -522,7 +522,8 @@ impl<M: Inspect + Default> World<M> {
         self.trace.request_ids().to_vec()
     }
 
-    /// Like [`World::snapshot`], but may leave out the `contents` of the servers. Listing those takes time for each key.
+    /// Like [`World::snapshot`], but may leave out the `contents` of the servers. Listing those takes time
+    /// for each key.
     #[doc(hidden)]
     pub fn view_without_contents(&mut self) -> super::ClusterView {
         self.collect_view(|| super::host::HostRequest::InspectWithoutContents)

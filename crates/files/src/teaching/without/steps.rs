@@ -1,4 +1,4 @@
-//! Turns a story into course steps. The student predicts its end without the rule, and then with
+//! Turns a counterexample into course steps. The student predicts its end without the rule, and then with
 //! it.
 
 use raft_simulator::playground::Command;
@@ -7,7 +7,7 @@ use super::{Counterexample, Harm};
 use crate::lesson::Condition;
 use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, parse_glossary};
 
-/// How a story ends. The discriminant is an index into [`Harm::answer_options`].
+/// How a counterexample ends. The discriminant is an index into [`Harm::answer_options`].
 #[derive(Clone, Copy)]
 enum CounterexampleOutcome {
     /// The cluster behaves correctly.
@@ -75,7 +75,7 @@ impl Counterexample {
             }
         }
 
-        // Rotate the choices, or the same key would select the harm in every story.
+        // Rotate the choices, or the same key would select the harm in every counterexample.
         let rotation = self.rule.whole() as usize % choices.len();
         choices.rotate_left(rotation);
         choices
@@ -141,7 +141,7 @@ impl Counterexample {
         }
     }
 
-    /// Builds the step that replays the story with the rule, from `start` until the rule first
+    /// Builds the step that replays the counterexample with the rule, from `start` until the rule first
     /// makes a difference, and then describes that action in both runs.
     fn build_comparison_step(&self, start: Start, until: Option<Condition>) -> CourseStep {
         let (number, with_rule) = self.rescue();
@@ -165,12 +165,12 @@ impl Counterexample {
         }
     }
 
-    /// Converts a story into a course with one chapter: an introduction, a step for each action, a
+    /// Converts a counterexample into a course with one chapter: an introduction, a step for each action, a
     /// replay with the rule, and a comparison of both runs.
     ///
     /// # Errors
     ///
-    /// If the simulator does not do what the story says. A test plays all stories.
+    /// If the simulator does not do what the counterexample says. A test plays all counterexamples.
     pub fn to_course(&self) -> Result<Course, String> {
         let mut save = self.scene()?.save;
         let notes = std::mem::take(&mut save.notes);
