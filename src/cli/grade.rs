@@ -56,6 +56,7 @@ Exit codes:
 
 /// Options for grading.
 #[derive(Clone, Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct GradeArgs {
     /// Task: a file, or the name of an included task
     #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name_parser(), hide_possible_values = true)]

@@ -426,7 +426,7 @@ fn convert_open_error(error: OpenError) -> CliError {
     match error {
         OpenError::World(error) => error.into(),
         OpenError::Image(error) => error.into(),
-        error => CliError::Usage(error.to_string()),
+        OpenError::Invalid(reason) => CliError::Usage(reason),
     }
 }
 

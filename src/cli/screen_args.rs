@@ -19,6 +19,7 @@ const SCREEN_HEADING: &str = "Options for the screen";
 
 /// Options of the screen.
 #[derive(Clone, Debug, Default, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub struct ScreenArgs {
     /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
     #[arg(long, short, value_name = "N", value_parser = values::parse_node_count, help_heading = NEW_CLUSTER_HEADING)]

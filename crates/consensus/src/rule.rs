@@ -146,6 +146,7 @@ impl Rule {
 
     /// Returns the rule that this one is a part of, or else this one.
     #[doc(hidden)]
+    #[must_use]
     pub const fn whole(self) -> Self {
         match self.part_of() {
             Some(whole) => whole,

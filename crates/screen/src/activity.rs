@@ -187,7 +187,7 @@ impl UserActivity {
             Self::Task(task) => notes::turn_note(&task.guide, cx, direction),
             Self::Lecture(lecture) => lecture.go_to_adjacent_slide(cx, direction),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
-                course.step_playback(cx, direction)
+                course.step_playback(cx, direction);
             }
         }
     }

@@ -50,7 +50,7 @@ fn derive_answer(harm: Harm, learner: &Learner) -> String {
         Harm::StaleRead => "The current value",
         Harm::NoProgress if leaders.iter().any(|leader| has_committed_all(leader)) => "Yes",
         Harm::NoProgress => "No",
-        _ => "none of the choices",
+        Harm::FalseRefusal => "none of the choices",
     };
     choice.to_owned()
 }

@@ -170,7 +170,7 @@ fn warn_if_recorded_by_other_version(script: &ScriptCommands, stderr: &mut impl 
 }
 
 /// Collects the options of `run` that say how the run starts.
-pub(super) fn collect_start_args<'a>(args: &'a RunArgs) -> StartArgs<'a> {
+pub(super) fn collect_start_args(args: &RunArgs) -> StartArgs<'_> {
     StartArgs {
         file: args.save_to_load.as_deref(),
         open: args.open.clone(),

@@ -18,6 +18,7 @@ impl RuleSet {
 
     /// Returns the same rules, for plain Figure 2 or for the whole algorithm.
     #[doc(hidden)]
+    #[must_use]
     pub const fn with_plain_figure_2(self, is_plain: bool) -> Self {
         let other_bits = self.broken & !PLAIN_FIGURE_2_BIT;
         Self {

@@ -387,7 +387,7 @@ impl CourseActivity {
         match self.step_phase() {
             // A lecturer's clicker has no digit keys for choosing a prediction.
             CourseStepPhase::Predicting if self.lecture.is_some() => {
-                self.step_playback(cx, TimeDirection::Forward)
+                self.step_playback(cx, TimeDirection::Forward);
             }
             _ if panel.next.is_none() => self.shows_hint = true,
             CourseStepPhase::Done | CourseStepPhase::Reading if self.is_at_chapter_end() => {

@@ -111,7 +111,7 @@ impl<W: Playable> App<W> {
             Action::PreviousLine => travel::go_to_previous_line(cx),
             Action::ToRow(direction) => self.step_by_row(direction),
             Action::Wait(wait) => {
-                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader)
+                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader);
             }
             Action::ToMark(direction) => travel::go_to_adjacent_mark(cx, direction),
             Action::Home => travel::go_to_beginning(cx),
@@ -157,7 +157,7 @@ impl<W: Playable> App<W> {
             Action::WhyOf(subject) => why::explain_subject(cx, subject, None),
             Action::WhyChosen => why::explain_selection(cx),
             Action::Help(None) if cx.view.mode() == Mode::Course => {
-                search::open_help(cx, Some(String::new()))
+                search::open_help(cx, Some(String::new()));
             }
             Action::Help(question) => search::open_help(cx, question),
             Action::TurnNotes(direction) => self.turn_notes(direction),

@@ -384,7 +384,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.is_paused = false;
 
         // If time can't run, the action shows the reason and leaves the view paused.
-        self.runner.app.dispatch(Action::Run.into());
+        self.runner.app.dispatch(Action::Run);
         if self.runner.app.workspace.view.pace == Pace::Paused {
             return;
         }

@@ -16,7 +16,6 @@ use crate::describe::why::CauseStep;
 
 /// Everything that one frame shows. If a pane needs more data, add a field here.
 #[derive(Clone, Copy)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct FrameInput<'a> {
     /// The state of the cluster.
     pub cluster: &'a ClusterView,

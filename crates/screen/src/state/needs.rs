@@ -58,7 +58,6 @@ impl ActionNeeds {
 
 impl Action {
     /// Returns what this action needs.
-    #[expect(clippy::too_many_lines, reason = "one line for each action")]
     pub(crate) fn needs(&self) -> ActionNeeds {
         let any_servers = ActionNeeds::new(ServersNeeded::Any);
         let simulator = ActionNeeds::new(ServersNeeded::Simulated);

@@ -540,6 +540,7 @@ impl Narrator {
 
     /// Sets the names of the servers.
     #[doc(hidden)]
+    #[must_use]
     pub fn with_server_names(self, names: ServerNames) -> Self {
         let names = Arc::new(names);
         Self { names, ..self }

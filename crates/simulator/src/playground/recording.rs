@@ -138,6 +138,7 @@ impl RecordedPrint {
     /// Marks a line as describing a change of the network. `reached` maps each running server to the servers
     /// that it can reach, including itself.
     #[doc(hidden)]
+    #[must_use]
     pub fn with_network(self, reached: BTreeMap<NodeId, BTreeSet<NodeId>>) -> Self {
         Self {
             reachable: Some(reached),

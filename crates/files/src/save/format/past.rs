@@ -315,7 +315,6 @@ impl PastFile {
             is_running: self.running,
             redo,
             joined,
-            ..Pose::default()
         };
         Ok((past, pose))
     }

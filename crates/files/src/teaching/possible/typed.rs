@@ -74,6 +74,7 @@ impl State {
 
     /// Returns the state that the screen opens for typed logs. Logs typed as `?` stay empty. If that is
     /// impossible, they are replaced by the first guess that is possible.
+    #[must_use]
     pub fn fill_unknown_logs(&self) -> Self {
         let needs_guess = self.has_unknown_log() && obstacle::find_obstacle(self).is_some();
         if needs_guess && let Some(guessed_state) = unknown::guess_unknown_logs(self).next() {
@@ -123,11 +124,13 @@ impl State {
     }
 
     /// Replaces the labels.
+    #[must_use]
     pub fn with_labels(self, labels: LogTableLabels) -> Self {
         Self { labels, ..self }
     }
 
     /// Removes the custom server names, so that answers use `S1`, `S2` and so on.
+    #[must_use]
     pub fn without_custom_names(mut self) -> Self {
         self.labels.names = ServerNames::default();
         self
@@ -147,6 +150,7 @@ impl Answer {
     }
 
     /// Replaces `S1` and so on in the answer with the custom server names of `state`.
+    #[must_use]
     pub fn with_custom_names(mut self, state: &State) -> Self {
         self.reason = state.named(&self.reason);
         self.preface = state.named(&self.preface);

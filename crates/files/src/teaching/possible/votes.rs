@@ -205,6 +205,7 @@ impl State {
     ///
     /// Files keep their start without votes, because grades and slides depend on it. For them, use
     /// [`Save::warn_about_missing_votes`].
+    #[must_use]
     pub fn with_implied_votes(self) -> Self {
         Self {
             saves_implied_votes: true,

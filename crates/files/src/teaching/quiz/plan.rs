@@ -153,6 +153,7 @@ impl Plan {
 
     /// Turns the plan into a drill, which only has questions of the form `Server`. The drill is limited
     /// to `kinds`, unless that is empty.
+    #[must_use]
     pub fn to_drill(mut self, kinds: &[ExerciseKind]) -> Self {
         // Generator 3 is the first that has this form.
         self.generator = self.generator.max(3);

@@ -39,6 +39,7 @@ pub(super) enum PrintedPane {
 
 impl ReplReplyKind {
     /// Decides how the prompt handles the action of a parsed line.
+    #[expect(clippy::too_many_lines, reason = "one line for each action")]
     pub(super) fn from_action(action: &Action) -> Self {
         match action {
             Action::Run | Action::ToggleRun => Self::Run,

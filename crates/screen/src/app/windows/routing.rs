@@ -218,7 +218,7 @@ fn route_overlay_input<W: Playable>(
         }
 
         (Overlay::Compare(_), OverlayInput::MoveSelection(direction)) => {
-            travel::step_comparison(cx, direction)
+            travel::step_comparison(cx, direction);
         }
         (Overlay::Compare(_), OverlayInput::Confirm) => travel::switch_to_compared_branch(cx),
 

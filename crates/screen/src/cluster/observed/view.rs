@@ -48,7 +48,6 @@ const ORDER_INDEPENDENT_PROPERTIES: [Property; 8] = [
 
 /// The state at one moment of a recording.
 #[derive(Clone)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct ObservedView {
     pub(super) now: VirtualTime,
     /// Number of stored observations that are applied, and so the index of the next one.
