@@ -408,7 +408,7 @@ fn rejects_an_impossible_server_and_names_it() {
         ),
         (
             "(nodes: [(backlog: [Timer(Election)])])",
-            "S1: only a frozen node has a `backlog`",
+            "S1: only a frozen server has a `backlog`",
         ),
         (
             "(now: 5, nodes: [(timer: 1)])",

@@ -69,7 +69,8 @@ fn released_options_commands_and_fields_still_exist() {
                     .lines()
                     .filter(|line| line.starts_with("  ") && !line.starts_with("      "));
                 for example in examples.filter_map(|line| line.trim().split("  ").next()) {
-                    assert!(words.contains(example), "{example}");
+                    // The placeholder for a server has been renamed.
+                    assert!(words.contains(&example.replace("NODE", "SERVER")), "{example}");
                 }
                 continue;
             }

@@ -42,7 +42,7 @@ fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
         ("space", "run or pause"),
         ("add a member", ":join [via N]"),
         ("snapshots", ":snapshot SERVERS"),
-        ("how do I crash a server?", ":crash N"),
+        ("how do I crash a server?", ":crash SERVERS"),
         ("one-vote", "one-vote-per-term"),
         ("parittion", ":partition GROUPS"),
         ("▣", "▣ snapshot"),

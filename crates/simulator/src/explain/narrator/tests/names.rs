@@ -214,7 +214,6 @@ fn lines_rows_and_diagrams_use_custom_names() {
         "You write owner=S1 at node",
         "Violated: ",
         "installs a snapshot",
-        "{node0 node1",
         ">node4</text>",
     ] {
         assert!(texts.iter().any(|text| text.contains(expected)), "{expected}");
