@@ -379,6 +379,27 @@ fn configurations_keep_their_settings_and_keys() {
     }
 }
 
+/// Returns a line of a recording's story in today's words, which have no notation and no rounds.
+fn reword_recorded_event(line: &str) -> String {
+    let (time, event) = line.split_at("    1.224  ".len());
+    if let Some((leader, _)) = event.split_once(" asks if it still leads") {
+        return format!("{time}{leader} asks the others if it still leads");
+    }
+    if let Some((leader, _)) = event.split_once(" was still the leader") {
+        return format!("{time}: confirm that {leader} was still the leader");
+    }
+
+    let labels = [
+        ("{1 2}", "promote S2"),
+        ("+session", "new session"),
+        ("s7#1 once=fir…", "#1 once=first"),
+        ("s9#1 once=fir…", "#1 once=first"),
+    ];
+    labels.iter().fold(line.to_owned(), |line, (notation, words)| {
+        line.replace(notation, words)
+    })
+}
+
 #[test]
 fn histories_logs_and_recordings_are_read() {
     for (file, expected) in ["history.ron", "history.json"]
@@ -409,8 +430,7 @@ fn histories_logs_and_recordings_are_read() {
         fs::write(folder.path().join("recording.ron"), text).unwrap();
         let (_, story) = raft_play(&folder, &["run", "recording.ron"]);
         for line in texts(&expected["story"]) {
-            // Today, a change of members is in words.
-            let line = &line.replace("({1 2})", "(promote S2)");
+            let line = &reword_recorded_event(line);
             // An entry has its command beside its index, before the colon.
             let (event, reason) = line.split_once(':').unwrap_or((line, ""));
             let is_told = |told: &str| told.contains(event) && told.contains(reason);

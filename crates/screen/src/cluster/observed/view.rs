@@ -203,7 +203,12 @@ impl ObservedView {
             lines.push((line, self.narrator.standalone_line_facts()));
         }
 
-        self.drop_repeated_steps(&mut lines);
+        // The steps of all reads have the same words, but each is for another request.
+        let is_step_of_read =
+            |event: &Event| matches!(event, Event::ReadWaits { .. } | Event::RoundConfirmed { .. });
+        if !matches!(&observation.what, Observed::Step(_, step) if step.events.iter().any(is_step_of_read)) {
+            self.drop_repeated_steps(&mut lines);
+        }
         self.line_count += lines.len() as u64;
         lines
     }
