@@ -144,6 +144,11 @@ impl Completer for EditorHelper {
 
         let completions =
             self.query_app(|reply_sender| ReplInput::CompletionRequest(prefix.to_owned(), reply_sender));
+
+        // A pasted tab arrives as this key too. It must still separate two words.
+        if completions.is_empty() && !prefix.is_empty() && !prefix.ends_with(' ') {
+            return Ok((cursor, vec![" ".to_owned()]));
+        }
         Ok((prefix_start, completions))
     }
 }
