@@ -168,22 +168,6 @@ impl Case {
 }
 
 impl Experiment {
-    /// Returns a warning for each start in which a server can win a term that has had its leader.
-    #[cfg_attr(not(feature = "tui"), expect(dead_code, reason = "only `check` calls it"))]
-    pub(crate) fn warn_about_missing_votes(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        for case in &self.cases {
-            let labels = case.labels().to_run_labels();
-            if let Ok(start) = case.start.save()
-                && let Some(warning) = start.warn_about_missing_votes(labels.as_ref())
-                && !warnings.contains(&warning)
-            {
-                warnings.push(warning);
-            }
-        }
-        warnings
-    }
-
     /// Returns a warning if a case inherits settings from an earlier `start`. Release 0.1.5 gave
     /// such a case the default settings, so its results can differ.
     pub(crate) fn format_inherited_settings_warning(&self) -> Option<String> {

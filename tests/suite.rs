@@ -62,6 +62,7 @@ mod cli {
     #[cfg(feature = "tui")]
     mod omitted_notes;
     #[cfg(feature = "tui")]
+    mod one_reading;
     mod outputs;
     #[cfg(feature = "tui")]
     mod own_saves;

@@ -11,14 +11,13 @@ use raft_play_files::language::describe_ambiguous_claims;
 use raft_play_files::lesson::SceneNote;
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::start_labels::StartStateLabels;
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{BYTES_MAX, Past, SaveFolders, SavedRun, Template};
+use raft_play_files::save::{BYTES_MAX, Past, SaveFolders, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
 use raft_play_files::teaching::slides::{
     AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lecture, find_notes_without_slides,
-    find_scene_nodes_line, find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
+    find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
     rehearse_script_for_findings,
 };
 use raft_server::machine::KeyValue;
@@ -228,14 +227,6 @@ fn check_saved_scene(
     }
 
     let mut findings = rehearse_scene_for_findings(&run.save, &file_text, is_in_lecture)?;
-    if let Some(warning) = run.save.warn_about_missing_votes(run.labels()) {
-        findings.push(AuthorFinding::remark(find_scene_nodes_line(&file_text), warning));
-    }
-    if let Ok(template) = Template::parse(&file_text, &name)
-        && let Some(warning) = StartStateLabels::of(&template).warn_about_spaced_assignment()
-    {
-        findings.push(AuthorFinding::remark(find_scene_nodes_line(&file_text), warning));
-    }
 
     // Some included scenes end with such notes on purpose, and their reader can't edit them.
     let is_included = save::shipped_text(&name) == Some(file_text.as_str())
@@ -319,13 +310,7 @@ fn check_script_file(
         writeln!(out, "The script plays on --nodes {nodes} --seed {seed}.")?;
     }
 
-    let mut remarks = start.remarks;
-    if let Some(warning) = cluster.warn_about_missing_votes()
-        && !remarks.contains(&warning)
-    {
-        remarks.push(warning);
-    }
-    for remark in remarks {
+    for remark in start.remarks {
         writeln!(out, "{}: remark: {remark}", neutralised(&name))?;
     }
 
@@ -363,19 +348,17 @@ fn check_experiment(
     }
     let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
 
-    let mut remarks = Vec::new();
-    for remark in experiment.cases.iter().flat_map(|case| case.labels().remarks()) {
-        if !remarks.contains(&remark) {
-            remarks.push(remark);
-        }
-    }
+    let names_remark = experiment
+        .cases
+        .iter()
+        .find_map(|case| case.labels().warn_about_ignored_names());
+    let mut remarks = Vec::from_iter(names_remark.map(str::to_owned));
     if let Some(remark) = experiment.format_inherited_settings_warning() {
         remarks.push(remark);
     }
     if let Some(condition) = experiment.measure.condition() {
         remarks.extend(describe_ambiguous_claims(condition));
     }
-    remarks.extend(experiment.warn_about_missing_votes());
     for remark in remarks {
         writeln!(out, "{}: remark: {remark}", neutralised(name))?;
     }

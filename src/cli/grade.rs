@@ -106,12 +106,7 @@ pub(super) fn report_task_weaknesses(
 ) -> Result<ExitCode, CliError> {
     let task = task_text.task(student)?;
 
-    let labels = task.labels();
-    let mut remarks = labels.remarks();
-    remarks.extend(
-        task.start
-            .warn_about_missing_votes(labels.to_run_labels().as_ref()),
-    );
+    let mut remarks = Vec::from_iter(task.labels().warn_about_ignored_names().map(str::to_owned));
     let goal_conditions = task.goals.iter().map(|goal| goal.aim.condition());
     let note_conditions = task.notes.iter().flat_map(|note| &note.until);
     for condition in goal_conditions.chain(note_conditions) {

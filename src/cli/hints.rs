@@ -9,7 +9,9 @@ use std::path::Path;
 
 use clap::{Arg, Command};
 use raft_consensus::types::VirtualTime;
-use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver, parse_verb_and_arguments};
+use raft_play_files::language::{
+    DiskOverrides, LineReading, ParseContext, ServerNameResolver, parse_verb_and_arguments,
+};
 use raft_play_files::save::SaveFolders;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::slides::lecture_names;
@@ -92,7 +94,9 @@ pub fn corrected(program: &Command, arguments: &[OsString]) -> Option<String> {
 
     // Some command lines have a meaning as a whole.
     match typed_words[..] {
-        ["help", topic] if parse_verb_and_arguments(topic, MachineVtable::key_value()).is_ok() => {
+        ["help", topic]
+            if parse_verb_and_arguments(topic, MachineVtable::key_value(), LineReading::Current).is_ok() =>
+        {
             draft.unread_words = ["--repl", "--paused", &format!("--do=help {topic}"), "--do=quit"]
                 .map(str::to_owned)
                 .into();
@@ -356,7 +360,9 @@ impl<'a> CommandLineDraft<'a> {
 
         // If only the values are wrong, suggest the command's example.
         let command_line = accepted_line.or_else(|| {
-            let (verb, _) = parse_verb_and_arguments(&typed_line, MachineVtable::key_value()).ok()?;
+            let (verb, _) =
+                parse_verb_and_arguments(&typed_line, MachineVtable::key_value(), LineReading::Current)
+                    .ok()?;
             rehearse_and_normalize_command(verb.example, node_count)
         })?;
 
@@ -381,7 +387,7 @@ fn rehearse_and_normalize_command(line: &str, node_count: u64) -> Option<String>
     const AFTER_ELECTION: VirtualTime = VirtualTime::from_nanos(1_000_000_000);
 
     let vtable = MachineVtable::key_value();
-    let (verb, arguments) = parse_verb_and_arguments(line, vtable).ok()?;
+    let (verb, arguments) = parse_verb_and_arguments(line, vtable, LineReading::Current).ok()?;
 
     let options = WorldOptions {
         nodes: node_count,
@@ -397,7 +403,7 @@ fn rehearse_and_normalize_command(line: &str, node_count: u64) -> Option<String>
         cluster: &world.snapshot(),
         selected: None,
         disks: &DiskOverrides::new(),
-        names: ServerNameResolver::for_screen(ServerNames::usual()),
+        names: ServerNameResolver::new(ServerNames::usual()),
         machine_vtable: vtable,
     };
     let parsed = verb.parse_and_normalize(&arguments, &context).ok()?;

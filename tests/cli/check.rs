@@ -182,7 +182,7 @@ fn slides_become_pictures_and_a_page_with_links() {
 
     let page = file("index.html").unwrap();
     let links = page
-        .split("<a href=\"https://example.org/raft/#share=rp2.")
+        .split("<a href=\"https://example.org/raft/#share=rp3.")
         .skip(1);
     let places: Vec<&str> = links.map(|rest| rest.split(['=', '"']).nth(1).unwrap()).collect();
     assert_eq!(places, ["1.1", "2.1", "2.1a"]);

@@ -1,4 +1,4 @@
-//! Logs that a user types start with the votes that they imply. Logs in files keep their start.
+//! Typed logs start with the votes that they imply.
 
 use std::path::Path;
 
@@ -7,7 +7,6 @@ use crate::common::program::{Ran, folder_with, piped};
 
 /// Without a vote of S3, S1 can win term 2, although S2 has an entry of that term.
 const LOGS: &str = "1 t1 / 1 2:x=2 t2 down / 1 t2";
-const SAFE_LOGS: &str = "1 t2 / 1 (2,x=2) t2 down / 1 t2";
 const SECOND_ELECTION: &str = "elect 1\nwait 100ms\nrestart 2\nwait 1s\n";
 
 fn run_in(folder: &Path, arguments: &[&str]) -> Ran {
@@ -109,69 +108,8 @@ fn data_folder_keeps_the_implied_votes() {
     assert!(!ran.out.contains("Violated"), "{}", ran.out);
 }
 
-/// Returns each kind of file that can start from typed logs, by its name.
-fn list_files_with_logs(logs: &str) -> [(&'static str, String); 5] {
-    [
-        (
-            "scene.ron",
-            format!("(\n    title: \"A\",\n    nodes: {logs:?},\n)"),
-        ),
-        (
-            "task.ron",
-            format!(
-                "(title: \"A\", start: {logs:?}, permit: [\"write\"], goals: [(text: \"A\", reach: \"entry x=9 committed\")])"
-            ),
-        ),
-        (
-            "experiment.ron",
-            format!(
-                "(title: \"A\", start: {logs:?}, trials: 2, time: 1, measure: Time(until: \"a leader\"))"
-            ),
-        ),
-        (
-            "lecture.md",
-            format!("# A\n\n```raft\nlogs {logs}\n```\n\nText.\n"),
-        ),
-        ("script.txt", format!("logs {logs}\nwait 1ms\n")),
-    ]
-}
-
 #[test]
-#[ignore = "slow; ./check runs it"]
-fn check_warns_about_missing_votes_in_each_kind_of_file() {
-    for index in 0..list_files_with_logs(LOGS).len() {
-        assert_check_recommends_safe_logs(index);
-    }
-}
-
-#[test]
-fn check_warns_about_missing_votes_in_a_scene() {
-    assert_check_recommends_safe_logs(0);
-}
-
-/// Asserts that `check` warns once about the file at `index`, and not after its advice is followed.
-fn assert_check_recommends_safe_logs(index: usize) {
-    let check = |logs| {
-        let (name, text) = &list_files_with_logs(logs)[index];
-        run_in(folder_with(&[(name, text)]).path(), &["check", name])
-    };
-    let warned = check(LOGS);
-    let repaired = check(SAFE_LOGS);
-
-    let advice = format!("Type the logs as `{SAFE_LOGS}`");
-    assert_eq!(
-        warned.out.matches(&advice).count(),
-        1,
-        "{}{}",
-        warned.out,
-        warned.error
-    );
-    assert!(!repaired.out.contains("Type the logs"), "{}", repaired.out);
-    assert_eq!(warned.code, repaired.code);
-}
-
-#[test]
-fn logs_in_files_keep_their_start() {
+fn logs_in_files_give_a_used_term_no_second_leader() {
     let folder = folder_with(&[
         ("scene.ron", format!("(nodes: {LOGS:?})")),
         ("elect.txt", SECOND_ELECTION.to_owned()),
@@ -188,6 +126,11 @@ fn logs_in_files_keep_their_start() {
         &["run", "lecture.md"],
     ] {
         let ran = run_in(folder.path(), arguments);
-        assert!(ran.out.contains("S3 votes for S1"), "{}{}", ran.out, ran.error);
+        assert!(
+            ran.code == 0 && !ran.out.contains("S1 wins term 2"),
+            "{}{}",
+            ran.out,
+            ran.error
+        );
     }
 }

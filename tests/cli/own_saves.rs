@@ -177,7 +177,8 @@ fn a_save_begins_with_its_title_and_the_shown_branch() {
 
 #[test]
 fn save_header_uses_custom_names_and_keeps_values_verbatim() {
-    let top = top_after("logs Ada: 1 leader / Bob: 1 / Cy: 1; write owner=S2 */ \"), nodes: 1; crash Bob,Cy");
+    let top =
+        top_after("logs Ada: 1 leader / Bob: 1 / Cy: 1; write 'owner=S2 */ \"), nodes: 1'; crash Bob,Cy");
     assert!(
         top.contains("write owner=S2 */ \"), nodes: 1  # at server Ada"),
         "{top}"

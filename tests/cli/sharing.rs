@@ -59,7 +59,7 @@ fn find_codes(text: &str) -> Vec<&str> {
     let words =
         text.split(|character: char| !character.is_ascii_alphanumeric() && !"._-".contains(character));
     words
-        .filter(|word| word.starts_with("rp1.") || word.starts_with("rp2."))
+        .filter(|word| word.starts_with("rp1.") || word.starts_with("rp3."))
         .collect()
 }
 

@@ -7,14 +7,7 @@ use crate::common::program::run;
 
 #[test]
 fn a_setting_takes_milliseconds_or_a_unit() {
-    for command in [
-        "disk",
-        "disk 2",
-        "latency",
-        "heartbeat",
-        "timeout",
-        "open-session",
-    ] {
+    for command in ["disk", "disk 2", "latency", "heartbeat", "timeout"] {
         let lines = |times: [&str; 3]| times.map(|time| format!("{command} {time}")).join("; ");
         let with_units = lines(["20ms", "1.5s", "30 ms"]);
         let bare = lines(["20", "1500", "30"]);

@@ -101,57 +101,9 @@ fn a_request_can_be_typed_again_as_the_story_shows_it() {
 }
 
 #[test]
-fn a_request_that_does_something_unexpected_names_the_likely_line() {
-    for (line, advice) in [
-        ("write y=2 S3", "type write y=2 at S3"),
-        ("write delete y S3", "type write delete y at S3"),
-        ("write y=2 on S3", "type write y=2 at S3"),
-        ("write y = 2 S3", "type write y = 2 at S3"),
-        ("read x on 3", "type read x at S3"),
-        ("read x 3", "type read x at S3"),
-        ("read x S3", "type read x at S3"),
-        ("x+=1", "the key `x+`"),
-        ("write 2 x=2,y=3", "set x to `2,y=3`"),
-        ("x=2;y=3 at S2", "set x to `2;y=3`"),
-        ("write \"x=2\"", "Quotes are part of the text"),
-        ("read 'x'", "Quotes are part of the text"),
-        ("x==2", "To set it to 2, type x=2"),
-    ] {
-        let out = type_lines(line).out;
-        assert!(out.contains(advice), "{line}: {out}");
-    }
-
-    let out = type_lines("x=1,2; c++=fast; x=YQ==; write 2 x=S3; read 2 S3; write set x S3").out;
-    assert!(!out.contains("That set") && !out.contains("To send"), "{out}");
-}
-
-#[test]
-fn a_faulty_request_gets_no_hint_that_changes_its_meaning() {
-    for text in [
-        "cas 5 x 1 2",
-        "append S3 x 2",
-        "del x",
-        "DELETE x",
-        "read x",
-        "append x",
-    ] {
-        let out = type_lines(&format!("write {text}")).out;
-        assert!(!out.contains("To se"), "{text}: {out}");
-    }
-}
-
-#[test]
-fn a_text_that_swallows_its_server_says_so() {
-    for text in ["hello to leader", "-x at S3", "x+5 at S3", "x:1>2 at S3"] {
-        let out = type_lines(&format!("write {text}")).out;
-        assert!(out.contains(&format!("the whole text `{text}`")), "{out}");
-    }
-
-    let out = type_lines("write meet at 3; write x=1 at S2; write 2 x=1 at S2; write y: 2").out;
-    assert!(
-        !out.contains("the whole text") && out.contains("type y=2"),
-        "{out}"
-    );
+fn an_unusual_key_or_value_is_not_refused() {
+    let ran = type_lines("x=1,2; c++=fast; x=YQ==; write 2 x=S3; read 2 S3; write set x S3");
+    assert_eq!(ran.code, 0, "{}", ran.error);
 }
 
 #[test]
@@ -175,23 +127,12 @@ fn a_request_needs_exactly_one_existing_server() {
 
 #[test]
 fn a_request_keeps_an_ending_that_is_not_its_server() {
-    for text in ["meet at 3", "x=1 at noon"] {
-        let status = type_lines(&format!("write {text}; status json")).status();
-        assert_eq!(status["nodes"][0]["log"][1][1], text);
-    }
+    let status = type_lines("write meet at 3; status json").status();
+    assert_eq!(status["nodes"][0]["log"][1][1], "meet at 3");
 
     for (text, command) in [("cas x at 3", "x:at>3"), ("set at 3", "at=3")] {
         let status = type_lines(&format!("write {text}; status json")).status();
         assert_eq!(status["nodes"][0]["log"][1][1], command);
-    }
-
-    let folder = folder_with(&[("script.txt", "write x=1 at S3\n")]);
-    let startup = [&PROMPT[..], &["--do", "write x=1 at S3"]].concat();
-    for ran in [
-        run(&folder, "run script.txt --format json"),
-        piped(&folder, &startup, "status json"),
-    ] {
-        assert_eq!(ran.status()["nodes"][0]["log"][1][1], "x=1 at S3");
     }
 }
 
@@ -205,7 +146,7 @@ fn a_label_sets_no_key_and_is_not_an_error() {
     assert!(!out.contains("error"), "{out}");
 
     for text in ["x == 1", "set x", "GET x"] {
-        let out = type_lines(&format!("propose {text}")).out;
+        let out = type_lines(&format!("propose '{text}'")).out;
         assert!(
             out.contains(&format!("error: `{text}` is not a command")),
             "{out}"
@@ -215,22 +156,6 @@ fn a_label_sets_no_key_and_is_not_an_error() {
     let folder = folder_with(&[("script.txt", "write hello\n")]);
     let script = run(&folder, "run script.txt");
     assert!(!script.out.contains("error"), "{}", script.out);
-}
-
-#[test]
-fn a_surprising_line_names_undo_and_the_likely_command() {
-    for (line, advice) in [
-        ("log 3", "type undo and node 3"),
-        ("vote 3", "type undo and elect 3"),
-        ("vote for S3", "type undo and elect 3"),
-        ("voter 3", "type undo and promote 3"),
-        ("disk 3", "type undo and node 3"),
-        ("heartbeat 3", "type undo and fire-timer 3"),
-    ] {
-        let out = type_lines(line).out;
-        assert!(out.contains(advice), "{line}: {out}");
-    }
-    assert!(!type_lines("reconfigure 3").out.contains("undo"));
 }
 
 #[test]
@@ -244,33 +169,6 @@ fn a_known_word_is_never_unknown_and_an_unknown_one_gets_no_wild_guess() {
         let ran = type_lines(line);
         assert!(ran.error.contains(error), "{line}: {}", ran.error);
     }
-}
-
-#[test]
-fn other_free_text_stays_a_label() {
-    for text in ["x == 1", "x = two words", "x >= 1", "x ="] {
-        let out = type_lines(&format!("write {text}")).out;
-        assert!(out.contains(&format!("You write {text} at S1")), "{out}");
-    }
-}
-
-#[test]
-fn script_and_startup_line_keep_the_spaces_of_a_write() {
-    let folder = folder_with(&[("script.txt", "write x = 1\nuntil x = 1 committed\n")]);
-    let script = run(&folder, "run script.txt");
-    assert!(script.out.contains("commits entry 2 (x = 1)"), "{}", script.out);
-    assert!(
-        script.error.contains("`x = 1` is not a command"),
-        "{}",
-        script.error
-    );
-
-    let startup = piped(&folder, &[&PROMPT[..], &["--do", "write x = 1"]].concat(), "");
-    assert!(
-        startup.out.contains("`x = 1` is not a command"),
-        "{}",
-        startup.out
-    );
 }
 
 #[test]
@@ -313,10 +211,10 @@ fn range_in_words_selects_the_part_of_an_export() {
 
 #[test]
 fn hints_at_the_prompt_have_no_colon() {
-    let ran = type_lines("shut down 2; write x 5; bookmark here; undo; go nowhere");
+    let ran = type_lines("shut down 2; wait 1; bookmark here; undo; go nowhere");
     for hint in [
         "That was crash 2",
-        "type x=5",
+        "type wait 1ms",
         "`go here` returns",
         "`redo` returns",
     ] {

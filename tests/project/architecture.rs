@@ -181,6 +181,7 @@ const CRATES: &[Crate] = &[
                     "lesson",
                     "notation",
                     "rehearsal",
+                    "teaching::possible::votes",
                     "raft_consensus",
                     "raft_play_syntax",
                     "raft_server::machine",

@@ -175,9 +175,8 @@ fn bare_question_suggests_the_help_command() {
 fn a_hint_shows_a_surprising_meaning_before_enter() {
     let mut person = Person::starts(&START);
     for (line, hint) in [
-        ("log 1", "# logs 1: begin a cluster"),
+        ("log 1 2", "# logs 1 2: begin a cluster"),
         ("stop", "# crash 5: "),
-        ("write x=1; crash leader", "# this is one write"),
         ("quiz", "# quiz needs the full screen"),
     ] {
         person.sees("raft>").types(line).sees(hint).types("\x03");

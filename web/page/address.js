@@ -153,7 +153,7 @@ export function readLink(fragment) {
     const { note, view, ...options } = values;
     for (const name of Object.keys(options)) {
         const { opens, needs = [kind] } = PARTS[name];
-        const lacksSlides = name === "from" && kind === "share" && !values.share.startsWith("rp2.");
+        const lacksSlides = name === "from" && kind === "share" && !/^rp[23]\./.test(values.share);
         const isUseless = opens ? name !== kind : !needs.includes(kind) || lacksSlides;
         if (isUseless) {
             const reason = opens || !needs[0] || lacksSlides ? `It does not go with ${kind}.` : `It needs ${needs.join(" or ")}.`;

@@ -200,7 +200,7 @@ function step() {
 /** Keeps the position in a lecture or the course, a quiz's seed, edited logs and the student's name in the address. */
 function followAddress() {
     const { hash, href } = location;
-    const link = /lecture|learn|quiz|logs|task|rp2\./i.test(hash) && readLink(hash);
+    const link = /lecture|learn|quiz|logs|task|rp[23]\./i.test(hash) && readLink(hash);
     const [kind, place] = (link && link.opens[0]?.split("=")) || [];
     if (!["lecture", "share", "learn", "quiz", "logs", "task"].includes(kind)) {
         return;

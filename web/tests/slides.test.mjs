@@ -85,7 +85,7 @@ test("a link opens its slide, a student chooses an answer, and a reload stays th
         await turn(teacher);
     }
     const link = await linkOf(teacher);
-    assert.match(link, /#share=rp2\..*&from=5\.1$/);
+    assert.match(link, /#share=rp3\..*&from=5\.1$/);
 
     const student = await visit(teacher.page.context(), link);
     assert.ok(!(await student.stage()).note.isLarge);
@@ -131,7 +131,7 @@ test("the page prints all slides, and stays at its own", async () => {
     await paper.locator("section").last().waitFor({ state: "attached" });
     assert.equal(await paper.locator("section").count(), 7);
     assert.equal(await paper.locator("section svg").count(), 5);
-    assert.ok((await paper.locator("a").last().getAttribute("href")).startsWith(`${site}#share=rp2.`));
+    assert.ok((await paper.locator("a").last().getAttribute("href")).startsWith(`${site}#share=rp3.`));
     assert.deepEqual((await person.stage()).slide.number, [2, 5]);
     await person.leaves();
 });

@@ -9,12 +9,14 @@ mod client;
 mod cluster;
 pub(crate) mod command_kind;
 pub(crate) mod condition;
+mod doubts;
 mod faults;
 mod message;
 mod names;
 mod network;
 mod node;
 mod normalize;
+mod reading;
 mod rule;
 mod shape;
 mod stored_command;
@@ -42,12 +44,13 @@ pub use self::faults::{DiskOverrides, build_heal_all_commands};
 pub(crate) use self::message::parse_link_if_no_messages;
 pub use self::message::{format_message_label, message_kind_name};
 pub use self::names::ServerNameResolver;
+pub use self::reading::LineReading;
 pub use self::rule::{parse_rule, parse_whole_rule};
 pub use self::stored_command::{
     StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_and_check_commands,
 };
 pub use self::synonyms::{CommandSynonym, means, unclear_phrase};
-pub use self::typed_request::{compact_spaced_assignment, correct_typed_request, split_at_prepositions};
+pub use self::typed_request::correct_typed_request;
 pub use self::unparse::format_redirected_request;
 pub(crate) use self::unparse::run::RunCommandFormatter;
 pub use self::unparse::run::find_verb_for_command;
@@ -77,8 +80,8 @@ pub fn split_command_and_arguments(line: &str) -> (&str, &str) {
 
 /// Parses a whole line, e.g. `crash 2,3`, into simulator commands.
 pub(crate) fn parse_cluster_commands(line: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
-    let (verb, arguments) =
-        parse_verb_and_arguments(line, context.machine_vtable).map_err(|error| error.to_string())?;
+    let (verb, arguments) = parse_verb_and_arguments(line, context.machine_vtable, context.reading())
+        .map_err(|error| error.to_string())?;
     verb.parse(&arguments, context).map_err(|error| {
         let requires_arguments = verb.usage != verb.name;
         if requires_arguments && arguments.is_empty() {

@@ -106,7 +106,7 @@ impl CommandPlayer {
     /// Creates a player that stops at the first event that meets `condition`. It gives up after
     /// [`WAIT_MAX`].
     ///
-    /// `find_latest_leader` is the most recent leader, which may be down. A claim about the user, such
+    /// `latest_leader` is the most recent leader, which may be down. A claim about the user, such
     /// as `you crash`, ignores the cluster's first `ignored_commands` commands.
     pub fn until_condition(
         condition: Condition,

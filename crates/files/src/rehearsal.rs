@@ -24,8 +24,8 @@ pub use self::effect::{
 pub use self::facts::explain_unmet_condition;
 use crate::language::condition::{ChangeLevel, Condition, Watch, find_latest_leader};
 use crate::language::{
-    ParseContext, ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, WAIT_MAX,
-    WaitCommand, parse_cluster_commands, unparse_command,
+    LineReading, ParseContext, ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand,
+    WAIT_MAX, WaitCommand, parse_cluster_commands, unparse_command,
 };
 use crate::lesson::guide::{Guide, current_watch};
 use crate::lesson::{CommandKind, LectureNote};
@@ -82,6 +82,7 @@ pub enum RehearsalError {
 pub struct Rehearsal<M = KeyValue> {
     world: World<M>,
     names: ServerNames,
+    reading: LineReading,
     machine_vtable: &'static MachineVtable,
     progress: RehearsalProgress,
     /// The trace records of the last command or event.
@@ -115,6 +116,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         Self {
             world,
             names: ServerNames::default(),
+            reading: LineReading::Current,
             machine_vtable: MachineVtable::key_value(),
             progress: RehearsalProgress {
                 schedule: CommandSchedule::new(scheduled.iter().cloned()),
@@ -157,6 +159,12 @@ impl<M: Inspect + Default> Rehearsal<M> {
     #[must_use]
     pub fn with_server_names(self, names: ServerNames) -> Self {
         Self { names, ..self }
+    }
+
+    /// Sets how typed lines are read.
+    #[must_use]
+    pub(crate) fn with_reading(self, reading: LineReading) -> Self {
+        Self { reading, ..self }
     }
 
     /// Resolves each line of a script into concrete commands, in the cluster at that line's moment.
@@ -239,7 +247,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the server names as messages to the user display them.
     pub(crate) fn server_display_names(&self) -> ServerNames {
-        ServerNameResolver::for_file(&self.names).display_names()
+        ServerNameResolver::new(&self.names).display_names()
     }
 
     /// Formats a command as the line that a user would type for it in the current cluster.
@@ -268,7 +276,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             cluster: &self.view_without_contents(),
             selected: None,
             disks: &self.world.disk_overrides(),
-            names: ServerNameResolver::for_file(&self.names),
+            names: ServerNameResolver::new(&self.names).with_reading(self.reading),
             machine_vtable: self.machine_vtable,
         })
     }

@@ -1,7 +1,7 @@
 //! Custom server names in lectures and saves.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
+use raft_play_files::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary, LineReading};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
 use raft_play_files::teaching::slides::{
@@ -13,8 +13,8 @@ use raft_simulator::playground::{ClusterView, Command, MachineVtable};
 struct NoScreen;
 
 impl LectureCompileHost for NoScreen {
-    fn canonicalize_line(&self, typed: &str) -> Result<CanonicalLine, String> {
-        let mut vocabulary = CommandVocabulary::for_cluster_commands(MachineVtable::key_value());
+    fn canonicalize_line(&self, typed: &str, reading: LineReading) -> Result<CanonicalLine, String> {
+        let mut vocabulary = CommandVocabulary::for_cluster_commands(MachineVtable::key_value(), reading);
         let others = ["logs", "seed", "until", "wait"].map(|name| CommandLookupEntry {
             name,
             aliases: &[],
@@ -36,7 +36,7 @@ impl LectureCompileHost for NoScreen {
 
 /// Compiles a lecture, and returns the run that leads up to its first slide.
 fn compile_first_setup(text: &str) -> SlideClusterSetup {
-    let mut lecture = CompiledLecture::compile(text, "lesson.md", &NoScreen);
+    let mut lecture = CompiledLecture::compile(text, "lesson.md", LineReading::Current, &NoScreen);
     assert_eq!(lecture.mistakes().next(), None, "{text}");
     lecture.parts.remove(0).setup.unwrap()
 }

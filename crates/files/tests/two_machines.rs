@@ -132,9 +132,9 @@ fn each_state_machine_checks_its_own_typed_proposals() {
 
 #[test]
 fn custom_state_machine_rejects_key_value_commands() {
-    use raft_play_files::language::{CommandLookupError, parse_verb_and_arguments};
+    use raft_play_files::language::{CommandLookupError, LineReading, parse_verb_and_arguments};
 
-    let name = |line| parse_verb_and_arguments(line, *SUM).map(|(verb, _)| verb.name);
+    let name = |line| parse_verb_and_arguments(line, *SUM, LineReading::Current).map(|(verb, _)| verb.name);
     for line in ["set x 1", "put x 1", "get x", "del x", "add 6", "x = 5", "incr x"] {
         assert_eq!(name(line), Err(CommandLookupError::OtherMachine(line.to_owned())));
     }

@@ -199,7 +199,6 @@ impl<W: Playable> Workspace<W> {
             history_position: self.session.history_position(),
             host: self.view.host,
             servers: self.view.servers,
-            keeps_text_of_writes: false,
             command_prefix: self.toast_state.command_prefix(),
         }
     }

@@ -231,7 +231,7 @@ impl ScreenStartupPlan {
 /// Moves the commands that the save has scheduled up to the script's end into the script.
 ///
 /// The screen counts scheduled commands as events, and `run` doesn't, so their runs would differ.
-/// `list_commands_by_topic` has the commands of both the save and the script, in order.
+/// `all_commands` has the commands of both the save and the script, in order.
 fn move_scheduled_commands_into_script(
     run: &mut SavedRun,
     script: &mut Script,

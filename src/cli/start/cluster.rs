@@ -189,14 +189,6 @@ impl RunStartSpec {
     /// Prepares the cluster of typed logs, and adds what was assumed about them to `remarks`.
     fn prepare_typed_logs(&mut self, state: State) -> Result<PreparedCluster, CliError> {
         self.remarks.extend(state.list_parser_remarks());
-
-        // A script with its own logs must keep its trace hash, so it gets no votes.
-        if self.is_subject_from_script && self.commands.is_some() {
-            let cluster = self.prepare_with_seed_and_rules(ClusterOrigin::Logs(state))?;
-            self.remarks.extend(cluster.warn_about_missing_votes());
-            return Ok(cluster);
-        }
-
         self.remarks.extend(state.describe_implied_votes());
         self.prepare_with_seed_and_rules(ClusterOrigin::Logs(state.with_implied_votes()))
     }
@@ -315,7 +307,8 @@ fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliEr
 
     let to_cli_error = |error: ShareError| CliError::Share(error.to_string());
     if let Some(unpacked) = unpack_lecture(code) {
-        let lecture = slides::compile_shared_lecture(&unpacked.map_err(to_cli_error)?)?;
+        let (text, reading) = unpacked.map_err(to_cli_error)?;
+        let lecture = slides::compile_shared_lecture(&text, reading)?;
         return slides::prepare_lecture_clusters(lecture, NAME_IN_MESSAGES);
     }
 
@@ -374,14 +367,6 @@ impl PreparedCluster {
         match &self.source {
             WorldSource::Fresh { .. } => VirtualTime::default(),
             WorldSource::Save(save, _) => save.image.now,
-        }
-    }
-
-    /// Returns a warning if a server can win a term that has had its leader.
-    pub(crate) fn warn_about_missing_votes(&self) -> Option<String> {
-        match &self.source {
-            WorldSource::Fresh { .. } => None,
-            WorldSource::Save(save, labels) => save.warn_about_missing_votes(labels.as_ref()),
         }
     }
 

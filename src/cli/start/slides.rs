@@ -120,6 +120,7 @@ fn add_or_continue_cluster(clusters: &mut Vec<LectureCluster>, setup: SlideClust
 
 #[cfg(feature = "tui")]
 mod with_screen {
+    use raft_play_files::language::LineReading;
     use raft_play_files::save::SaveFolders;
     use raft_play_files::teaching::lecture::Lecture;
     use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
@@ -146,8 +147,13 @@ mod with_screen {
 
     /// Compiles the Markdown of a lecture from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
-    pub(crate) fn compile_shared_lecture(text: &str) -> Result<CompiledLecture, CliError> {
-        Ok(raft_play_screen::store::markdown::compile_shared_lecture(text))
+    pub(crate) fn compile_shared_lecture(
+        text: &str,
+        reading: LineReading,
+    ) -> Result<CompiledLecture, CliError> {
+        Ok(raft_play_screen::store::markdown::compile_shared_lecture(
+            text, reading,
+        ))
     }
 
     /// Loads the lecture `name`. If it is a list of scenes, returns a lecture for each scene.
@@ -227,7 +233,10 @@ mod without_screen {
         Err(missing_screen_error())
     }
 
-    pub(crate) fn compile_shared_lecture(_text: &str) -> Result<CompiledLecture, CliError> {
+    pub(crate) fn compile_shared_lecture(
+        _text: &str,
+        _reading: raft_play_files::language::LineReading,
+    ) -> Result<CompiledLecture, CliError> {
         Err(missing_screen_error())
     }
 

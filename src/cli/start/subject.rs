@@ -5,6 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_play_files::language::LineReading;
 use raft_play_files::recording;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
@@ -166,7 +167,8 @@ fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<Resolve
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
         // A piped lecture has no folder, so it is treated like a lecture from a link.
         FileKind::Markdown => {
-            let code = pack_lecture(&text).map_err(|error| CliError::Share(error.to_string()))?;
+            let code = pack_lecture(&text, LineReading::Current)
+                .map_err(|error| CliError::Share(error.to_string()))?;
             RunSubject::Code(code)
         }
         FileKind::Save | FileKind::SceneList | FileKind::Unknown => {

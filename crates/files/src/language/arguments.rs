@@ -9,6 +9,7 @@ use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, Machin
 
 use super::faults::DiskOverrides;
 use super::names::ServerNameResolver;
+use super::reading::LineReading;
 use crate::notation::typed_time::{DefaultTimeUnit, parse_time, parse_time_range, to_whole_millis};
 
 /// The keyword that refers to the leader with the highest term.
@@ -30,6 +31,11 @@ pub struct ParseContext<'a> {
 }
 
 impl ParseContext<'_> {
+    /// Returns how lines are read.
+    pub(super) const fn reading(&self) -> LineReading {
+        self.names.reading
+    }
+
     /// Parses a reference to an existing server: `3`, `S3`, `leader` or a custom name.
     pub fn parse_node(&self, text: &str) -> Result<NodeId, String> {
         // A custom name takes precedence over `leader` and over a number.
@@ -99,7 +105,7 @@ impl ParseContext<'_> {
 
     /// Formats a server as a command argument: its custom name (`Alice`), or else its number (`3`).
     pub fn format_node_argument(&self, id: NodeId) -> String {
-        let names = self.names.names_for_commands();
+        let names = self.names.display_names();
         if names.is_empty() {
             id.number().to_string()
         } else {
@@ -109,7 +115,7 @@ impl ParseContext<'_> {
 
     /// Lists ways to name a server, e.g. `3, S3 or leader` or `Tom, Bob, Olivia or leader`.
     pub(super) fn format_node_name_examples(&self) -> String {
-        let names = self.names.names_for_commands();
+        let names = self.names.display_names();
         if names.is_empty() {
             return "3, S3 or leader".to_owned();
         }

@@ -7,15 +7,34 @@ use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::{Command, Load};
 
 use super::arguments::{ParseContext, optional_argument, parse_time_as_millis, require_argument};
+use super::reading::LineReading;
+use super::typed_request::correct_typed_request;
+use crate::notation::ron_options;
 
 /// Parses `x=7` (proposed to the leader) or `2 x=7` (proposed to S2).
 pub(super) fn parse_propose(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let text = require_argument(text)?;
     let (to, command) = split_off_receiver(text, context)?;
-    Ok(Command::Propose {
-        to,
-        command: validate_machine_command(command, context)?,
-    })
+    let command = validate_machine_command(command, context)?;
+    correct_request(Command::Propose { to, command }, context)
+}
+
+/// Parses a request as saves write it, e.g. `Propose(to: None, command: "x=1")`. Also returns the
+/// name of its verb.
+pub(super) fn parse_serialized_request(line: &str) -> Option<(&'static str, Command)> {
+    let request = ron_options().from_str(line).ok()?;
+    let verb_name = match request {
+        Command::Propose { .. } => "propose",
+        Command::ProposeIn { .. } => "propose-in",
+        Command::Read { .. } => "read",
+        _ => return None,
+    };
+    Some((verb_name, request))
+}
+
+fn correct_request(mut request: Command, context: &ParseContext<'_>) -> Result<Command, String> {
+    correct_typed_request(&mut request, context)?;
+    Ok(request)
 }
 
 /// Splits the optional receiving server from the payload of a request, e.g. `2 x=7` into S2 and
@@ -91,9 +110,14 @@ fn parse_workload_number(word: Option<&str>, label: &str) -> Result<u32, String>
 }
 
 /// Parses the time after which an unused session expires: `10s`, `500ms`. The argument is optional.
-pub(super) fn parse_open_session(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_open_session(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let timeout_ms = match optional_argument(text) {
         None => Command::SESSION_TIMEOUT_MS,
+        Some(text) if text.parse::<f64>().is_ok() && context.reading() == LineReading::Current => {
+            return Err(format!(
+                "Give the session's timeout a unit, as in `open-session {text}s`, or type only `open-session`"
+            ));
+        }
         Some(text) => parse_time_as_millis(text)?,
     };
     Ok(Command::OpenSession { to: None, timeout_ms })
@@ -141,12 +165,13 @@ pub(super) fn parse_propose_in(text: &str, context: &ParseContext<'_>) -> Result
     let session = parse_session_id(session_text).ok_or_else(syntax_error)?;
 
     let (to, command) = split_off_receiver(request.trim(), context)?;
-    Ok(Command::ProposeIn {
+    let request = Command::ProposeIn {
         to,
         session,
         serial,
         command: validate_machine_command(command, context)?,
-    })
+    };
+    correct_request(request, context)
 }
 
 /// Parses `x` (read from the leader), `3 x` (read from S3) or `x by lease`.
@@ -165,9 +190,10 @@ pub(super) fn parse_read(text: &str, context: &ParseContext<'_>) -> Result<Comma
     };
 
     let (receiver, query) = split_off_receiver(request, context)?;
-    Ok(Command::Read {
+    let request = Command::Read {
         at: receiver,
         query: query.to_owned(),
         way,
-    })
+    };
+    correct_request(request, context)
 }

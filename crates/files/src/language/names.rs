@@ -11,46 +11,39 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::ServerNames;
 
 use super::arguments::{LEADER, parse_node_id};
+use super::reading::LineReading;
 use crate::language::typed_logs::to_display_names;
 
 /// Keywords of the command language. A keyword refers to a server only if the server's name matches
 /// it in case too, so a server named `To` does not capture `to`.
 const KEYWORDS: [&str; 8] = [LEADER, "all", "at", "by", "force", "of", "to", "via"];
 
-/// Maps custom names to servers, by the rules of the place that a command comes from.
+/// Maps custom names to servers.
+///
+/// Suppose that the servers are named `0` to `4`. The second server is shown as `S1`, so `S1` means
+/// it, and `1` counts from the first server. In the [former](LineReading::Former) reading, it is
+/// the reverse.
 #[derive(Clone, Copy, Debug)]
 pub struct ServerNameResolver<'a> {
     names: &'a ServerNames,
-    source: CommandSource,
-}
-
-/// The source of a command. It decides which forms of a custom name override default names.
-///
-/// Suppose that the servers are named `0` to `4`. In released files, `1` is the second server and
-/// `S1` is the first. On the screen it is the reverse, because the second server is shown as `S1`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum CommandSource {
-    Script,
-    Screen,
+    pub(super) reading: LineReading,
 }
 
 impl<'a> ServerNameResolver<'a> {
     /// Creates a resolver for servers without custom names.
     pub fn without_custom_names() -> Self {
-        Self::for_screen(ServerNames::usual())
+        Self::new(ServerNames::usual())
     }
 
-    /// Creates a resolver for commands typed on the screen. `names` may be in their typed or their
-    /// displayed form.
-    pub const fn for_screen(names: &'a ServerNames) -> Self {
-        let source = CommandSource::Screen;
-        Self { names, source }
+    /// Creates a resolver. `names` may be in their typed or their displayed form.
+    pub const fn new(names: &'a ServerNames) -> Self {
+        let reading = LineReading::Current;
+        Self { names, reading }
     }
 
-    /// Creates a resolver for commands in a file. `names` must be in their typed form.
-    pub(crate) const fn for_file(names: &'a ServerNames) -> Self {
-        let source = CommandSource::Script;
-        Self { names, source }
+    /// Sets the reading. For the former one, the names must be in their typed form.
+    pub(crate) const fn with_reading(self, reading: LineReading) -> Self {
+        Self { reading, ..self }
     }
 
     /// Returns the names in their displayed form, for messages to the user.
@@ -58,20 +51,10 @@ impl<'a> ServerNameResolver<'a> {
         to_display_names(self.names)
     }
 
-    /// Returns the names to write into commands. Each of them parses back to the same server.
-    pub(super) fn names_for_commands(self) -> ServerNames {
-        match self.source {
-            CommandSource::Script => self.names.clone(),
-            CommandSource::Screen => self.display_names(),
-        }
-    }
-
     /// True if the default name `word` would pick a server, `id`, that the screen shows under
     /// another number. Among `S0` to `S4`, for example, `S5` would pick the server shown as `S4`.
-    ///
-    /// Always false for files, because a released file may rely on such a name.
     pub(super) fn is_misleading_default_name(self, word: &str, id: NodeId) -> bool {
-        if self.source != CommandSource::Screen || !word.starts_with(['S', 's']) {
+        if self.reading == LineReading::Former || !word.starts_with(['S', 's']) {
             return false;
         }
 
@@ -82,7 +65,7 @@ impl<'a> ServerNameResolver<'a> {
     /// Returns the server among `ids` that joined after the custom names were assigned, and that
     /// the screen shows as `word`.
     pub(super) fn find_joined_server(self, word: &str, ids: impl Iterator<Item = NodeId>) -> Option<NodeId> {
-        if self.names.is_empty() || self.source == CommandSource::Script {
+        if self.names.is_empty() || self.reading == LineReading::Former {
             return None;
         }
 
@@ -105,11 +88,11 @@ impl<'a> ServerNameResolver<'a> {
         let typed = self.names;
         let displayed = self.display_names();
         let short = displayed.shortened();
-        let forms: &[&ServerNames] = match self.source {
-            CommandSource::Script if is_default_name => &[typed],
-            CommandSource::Script => &[typed, &displayed, &short],
-            CommandSource::Screen if is_default_name => &[&short, &displayed],
-            CommandSource::Screen => &[&short, &displayed, typed],
+        let forms: &[&ServerNames] = match self.reading {
+            LineReading::Former if is_default_name => &[typed],
+            LineReading::Former => &[typed, &displayed, &short],
+            LineReading::Current if is_default_name => &[&short, &displayed],
+            LineReading::Current => &[&short, &displayed, typed],
         };
         let candidates = || forms.iter().flat_map(|names| names.all());
 

@@ -4,6 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 
 use super::arguments::{ParseContext, parse_count, parse_percent_as_ppm, parse_span, require_argument};
+use super::doubts::reject_server_as_time;
 
 /// Parses `3`, `2,3`, `1-3` or `all`, and builds one command for each of these servers.
 ///
@@ -18,6 +19,8 @@ pub(super) fn parse_node_list_command(
     let all_nodes = context.cluster.nodes.iter();
     let targets: Vec<&NodeView> = if require_argument(text)? == "all" {
         all_nodes.filter(|node| is_applicable(node.condition)).collect()
+    } else if text.starts_with("all ") {
+        return Err("`all` takes no further word. List the servers, as in 1,2 or 1-3".to_owned());
     } else {
         let ids = context.parse_node_list(text)?;
         all_nodes.filter(|node| ids.contains(&node.id)).collect()
@@ -81,10 +84,22 @@ pub(super) fn parse_elect(text: &str, context: &ParseContext<'_>) -> Result<Comm
 
     let is_leader = context.cluster.leaders().iter().any(|leader| leader.id == id);
     if is_leader {
-        let example_server = context.format_node_argument(NodeId::new(3));
+        let mut other_ids = context
+            .cluster
+            .nodes
+            .iter()
+            .filter(|node| node.is_up())
+            .map(|node| node.id);
+        let advice = other_ids.find(|other| *other != id).map(|other| {
+            format!(
+                " Name another server, as in `elect {}`.",
+                context.format_node_argument(other)
+            )
+        });
+        let name = context.display_name(id);
         return Err(format!(
-            "{} is the leader already. Name another server, as in `elect {example_server}`.",
-            context.display_name(id)
+            "{name} is the leader already.{}",
+            advice.unwrap_or_default()
         ));
     }
 
@@ -123,6 +138,7 @@ pub(super) fn parse_drift(text: &str, context: &ParseContext<'_>) -> Result<Comm
 /// Parses `1..3` (latency of all disks), `2 50..80` (latency of S2's disk), or a server and a
 /// fault, e.g. `2 fails`.
 pub(super) fn parse_disk(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    reject_server_as_time(text, ("disk", "node"), context)?;
     let (node, setting) = match require_argument(text)?.split_once(char::is_whitespace) {
         Some((server, setting)) => (Some(context.parse_node(server)?), setting.trim()),
         None => (None, text),

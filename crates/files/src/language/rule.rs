@@ -41,7 +41,7 @@ pub fn parse_whole_rule(text: &str) -> Result<Rule, String> {
 ///
 /// # Errors
 ///
-/// Fails if the name is unknown. The message suggests a similar name, or lists all rules.
+/// Fails if the name is unknown. The message suggests a similar name, or says where to find all rules.
 pub fn parse_rule(text: &str) -> Result<Rule, String> {
     if let Some(rule) = Rule::ALL
         .iter()
@@ -80,9 +80,10 @@ fn format_unknown_rule_error(text: &str) -> String {
     match suggestion {
         Some(name) => format!("There is no rule `{}`. Did you mean `{name}`?", brief(text)),
         None => format!(
-            "There is no rule `{}`. The rules are {}",
+            "There is no rule `{}`. Try `{}` or `{}`. In the playground, `break` lists all rules",
             brief(text),
-            rule_names.join(", ")
+            Rule::UpToDateCheck.word(),
+            Rule::OneVotePerTerm.word()
         ),
     }
 }

@@ -9,7 +9,7 @@ use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::parse_verb_and_arguments;
+use super::{ClusterCommandSpec, CommandLookupError, LineReading, parse_verb_and_arguments};
 use crate::language::command_kind::CommandKind;
 use crate::notation::scalar::{brief, is_unsafe_to_print};
 use crate::notation::{extract_with_position_padding, ron_options};
@@ -99,10 +99,7 @@ impl StoredCommand {
     pub fn kind(&self) -> Option<CommandKind> {
         match &self.spelling {
             CommandSpelling::Released(command) => Some(CommandKind::of(command)),
-            CommandSpelling::Typed(line) => {
-                let (verb, _) = parse_verb_and_arguments(line, MachineVtable::key_value()).ok()?;
-                Some(verb.kind)
-            }
+            CommandSpelling::Typed(line) => Some(find_verb(line).ok()?.kind),
             CommandSpelling::Wrong(_) => None,
         }
     }
@@ -110,10 +107,7 @@ impl StoredCommand {
     /// Returns the name of a typed line's verb, e.g. `crash` for `kill 2`.
     pub(crate) fn typed_verb_name(&self) -> Option<&'static str> {
         match &self.spelling {
-            CommandSpelling::Typed(line) => {
-                let (verb, _) = parse_verb_and_arguments(line, MachineVtable::key_value()).ok()?;
-                Some(verb.name)
-            }
+            CommandSpelling::Typed(line) => Some(find_verb(line).ok()?.name),
             CommandSpelling::Released(_) | CommandSpelling::Wrong(_) => None,
         }
     }
@@ -158,8 +152,15 @@ fn check_typed_line(line: &str) -> Result<(), String> {
     if line.contains(is_unsafe_to_print) || line.contains('\n') {
         return Err("a command is one line without control characters".to_owned());
     }
-    parse_verb_and_arguments(line, MachineVtable::key_value()).map_err(|error| error.to_string())?;
-    Ok(())
+    find_verb(line).map(drop).map_err(|error| error.to_string())
+}
+
+/// Returns the verb of a typed line in either reading. A doubtful line is refused when it is
+/// resolved, because only then is its reading known.
+fn find_verb(line: &str) -> Result<&'static ClusterCommandSpec, CommandLookupError> {
+    let parse = |reading| parse_verb_and_arguments(line, MachineVtable::key_value(), reading);
+    let (verb, _) = parse(LineReading::Current).or_else(|error| parse(LineReading::Former).or(Err(error)))?;
+    Ok(verb)
 }
 
 /// Builds a RON error that points at a byte offset in `file_text`.

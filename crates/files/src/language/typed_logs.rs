@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::names::{parse_number_in_name, to_display_names};
 pub(crate) use self::row::{LogRowParseError, TypedLogEntry, TypedLogRow};
+use super::reading::LineReading;
 use crate::notation::scalar::brief;
 
 /// Maximum number of entries in a typed log.
@@ -72,8 +73,6 @@ pub(crate) enum LogNotationAmbiguity {
     ReadAsIndexAndTerm,
     ReadAsTerms,
     LeaderIsOnlyAName,
-    /// A file has a command such as `1:x = 3`, and keeps the reading that it had in release 0.1.9.
-    SpacedAssignment,
 }
 
 impl fmt::Display for LogNotationAmbiguity {
@@ -102,9 +101,6 @@ impl fmt::Display for LogNotationAmbiguity {
             Self::LeaderIsOnlyAName => {
                 "`Leader:` is only a name. To make it lead, write `leader` after its log."
             }
-            Self::SpacedAssignment => {
-                "In a file, an entry such as `1:x = 3` sets no key, and its value may be read as a term. Write `1:x=3` without spaces."
-            }
         };
         formatter.write_str(sentence)
     }
@@ -132,6 +128,10 @@ pub(crate) enum TypedLogsError {
         "Write spaces between the terms: 1 1 2. If a log has only one entry, of a high term, add the server's current term: 12 t12"
     )]
     NoSpaces,
+    #[error(
+        "Both the commas and the spaces can separate these logs. Separate them with /, as in 1 1 1 / 1 1 / 1"
+    )]
+    TwoSeparators,
     #[error("Two logs have the name `{0}`. Write each log once, with a name of its own, as in `S1: 1 1 2`")]
     SameName(String),
     #[error(
@@ -158,25 +158,22 @@ impl FromStr for TypedLogs {
 
     /// Parses logs such as `1 1 2 / 1 / 1 3` or `index: 4 5 / S1: 3 / S2: 3 3 leader`.
     fn from_str(text: &str) -> Result<Self, TypedLogsError> {
-        Self::parse_compacted(&assignments::compact_assignments(text))
+        Self::parse(text, LineReading::Current)
     }
 }
 
 impl TypedLogs {
-    /// Parses the logs that a task, a scene, a lecture or an experiment starts with.
-    ///
-    /// Grades and recorded runs depend on that start. So a text that release 0.1.9 has accepted keeps
-    /// its reading, even if the spaces in `1:x = 3` made that a wrong one.
-    pub(crate) fn parse_start_of_file(text: &str) -> Result<Self, TypedLogsError> {
-        let corrected = text.parse();
-        let Ok(mut logs) = Self::parse_compacted(text) else {
-            return corrected;
-        };
-
-        if corrected.is_ok_and(|corrected: Self| corrected != logs) {
-            logs.ambiguities.push(LogNotationAmbiguity::SpacedAssignment);
+    /// Parses logs. In the former reading, `1:x = 3` is an entry `x` and one of term 3.
+    pub(crate) fn parse(text: &str, reading: LineReading) -> Result<Self, TypedLogsError> {
+        if reading == LineReading::Former
+            && let Ok(logs) = Self::parse_compacted(text)
+        {
+            return Ok(logs);
         }
-        Ok(logs)
+        if rows::has_two_kinds_of_separators(text) {
+            return Err(TypedLogsError::TwoSeparators);
+        }
+        Self::parse_compacted(&assignments::compact_assignments(text))
     }
 
     /// Parses logs in which white space always ends a command.

@@ -9,7 +9,7 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
 use raft_simulator::explain::phrases::Percentage;
 use raft_simulator::playground::{
-    Command, DiskFault, LinkSettings, Load, MessageId, ServerNames, Span, Switch,
+    Command, DiskFault, LinkSettings, Load, MessageId, NODES_MAX, ServerNames, Span, Switch,
 };
 use ron::Options;
 use ron::extensions::Extensions;
@@ -52,7 +52,7 @@ pub fn format_redirected_request(
         | Command::Read { at: to, .. } => *to = Some(server),
         _ => return None,
     }
-    format_client_command(&request, &context.names.names_for_commands())
+    format_client_command(&request, &context.names.display_names())
 }
 
 /// Serializes a command as in script files, e.g. `Crash(3)`.
@@ -66,9 +66,20 @@ pub(super) fn format_as_ron(command: &Command) -> String {
 
 /// Returns lines that may parse to `command`, the most natural one first. They are not verified.
 fn list_candidate_command_lines(command: &Command, context: &ParseContext<'_>) -> Vec<String> {
-    let names = context.names.names_for_commands();
+    let names = context.names.display_names();
     if let Some(line) = format_client_command(command, &names) {
-        return vec![line];
+        // A text that would be corrected or refused needs quotes.
+        let mut quoted_request = command.clone();
+        if let Command::Propose { command: text, .. }
+        | Command::ProposeIn { command: text, .. }
+        | Command::Read { query: text, .. } = &mut quoted_request
+        {
+            *text = format!("\"{text}\"");
+        }
+        return [Some(line), format_client_command(&quoted_request, &names)]
+            .into_iter()
+            .flatten()
+            .collect();
     }
 
     // Only client commands contain free text. In all other lines, each `S1` is a server, so it is
@@ -218,6 +229,8 @@ fn format_cluster_command(command: &Command, names: &ServerNames) -> Option<Stri
         Command::MendOneWay { from, to } => format!("restore {from}>{to}"),
         Command::Heal => "heal".to_owned(),
         Command::ElectionTimeout { min_ms, max_ms } => format!("election-timeout {min_ms}..{max_ms}"),
+        // Without a unit, a small number could be a server.
+        Command::Heartbeat { every_ms } if *every_ms <= NODES_MAX => format!("heartbeat {every_ms}ms"),
         Command::Heartbeat { every_ms } => format!("heartbeat {every_ms}"),
         Command::Batch { entries } => format!("batch {entries}"),
         Command::UncommittedLimit { bytes } => format!("uncommitted-limit {bytes}"),

@@ -10,7 +10,9 @@ use raft_play_syntax::spelling::is_same_name;
 use raft_simulator::playground::{Command, MachineVtable};
 
 use super::arguments::ParseContext;
+use super::client::parse_serialized_request;
 use super::normalize::{ArgumentForm, normalize_arguments};
+use super::reading::LineReading;
 use super::vocabulary::{CommandLookupEntry, CommandLookupError, CommandVocabulary};
 use crate::language::command_kind::CommandKind;
 
@@ -182,6 +184,13 @@ impl ClusterCommandSpec {
         arguments: &str,
         context: &ParseContext<'_>,
     ) -> Result<Vec<Command>, String> {
+        if context.reading() == LineReading::Current
+            && let Some((verb_name, request)) = parse_serialized_request(arguments)
+            && verb_name == self.name
+        {
+            return Ok(vec![request]);
+        }
+
         match self.parser {
             VerbParser::SingleCommand(parse) => parse(arguments, context).map(|command| vec![command]),
             VerbParser::MultipleCommands(parse) => parse(arguments, context),
@@ -211,8 +220,9 @@ pub fn find_verb_by_name(name: &str) -> Option<&'static ClusterCommandSpec> {
 pub fn parse_verb_and_arguments(
     line: &str,
     vtable: &'static MachineVtable,
+    reading: LineReading,
 ) -> Result<(&'static ClusterCommandSpec, String), CommandLookupError> {
-    let line = CommandVocabulary::for_cluster_commands(vtable).resolve_line(line)?;
+    let line = CommandVocabulary::for_cluster_commands(vtable, reading).resolve_line(line)?;
     let verb = find_verb_by_name(line.name).expect("this vocabulary has only verbs");
     Ok((verb, line.arguments))
 }

@@ -4,12 +4,17 @@
 
 use std::fmt;
 
-use raft_play_syntax::nearest::nearest;
+use raft_play_syntax::nearest::find_misspelled_name;
 use raft_play_syntax::spelling::{is_same_name, name_begins_with, normalize_name};
 use raft_simulator::playground::MachineVtable;
 
+use super::arguments::LEADER;
+use super::client::parse_serialized_request;
+use super::doubts::{find_doubt_about_word, split_at_command_separators};
+use super::reading::LineReading;
 use super::split_command_and_arguments;
 use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};
+use super::typed_request::split_at_prepositions;
 use super::verbs::{find_verb_by_name, verbs};
 use crate::notation::scalar::brief;
 
@@ -47,6 +52,8 @@ pub struct CommandVocabulary {
     pub reserved_names: &'static [&'static str],
     /// The state machine. Only the key-value store has `set` and `get`.
     pub machine_vtable: &'static MachineVtable,
+    /// How lines are read.
+    pub reading: LineReading,
 }
 
 /// A typed line after its alias, abbreviation or synonym has been resolved.
@@ -108,6 +115,9 @@ pub enum CommandLookupError {
     /// A known phrase that has several meanings here, or none.
     #[error("{0}")]
     Unclear(&'static str),
+    /// A valid line that more likely means something else. The text says what to type instead.
+    #[error("{0}")]
+    Doubtful(String),
     /// The line is a command of the key-value store, but the cluster runs a custom state machine.
     #[error(
         "`{}` could be meant for your state machine. Send it with `propose` or `read` before it",
@@ -135,13 +145,14 @@ fn format_usage_hint(name: Option<&str>) -> String {
 
 impl CommandVocabulary {
     /// Creates the vocabulary that has only the commands for a cluster, and none for the screen.
-    pub fn for_cluster_commands(vtable: &'static MachineVtable) -> Self {
+    pub fn for_cluster_commands(vtable: &'static MachineVtable, reading: LineReading) -> Self {
         Self {
             lookup_entries: verbs().map(super::ClusterCommandSpec::lookup_entry).collect(),
             synonyms: &[],
             // On the screen, `open` opens a save. It must not mean `open-session` in a file.
             reserved_names: &["open"],
             machine_vtable: vtable,
+            reading,
         }
     }
 
@@ -216,7 +227,7 @@ impl CommandVocabulary {
         // Or it may be a misspelled name or alias. Keywords are too many for such a guess: `ping`
         // is one letter away from `ring`.
         let all_names = self.lookup_entries.iter().flat_map(CommandLookupEntry::names);
-        let similar_name = nearest(&word, all_names)?;
+        let similar_name = find_misspelled_name(&word, all_names)?;
         Some(self.find_by_name(similar_name)?.name)
     }
 
@@ -252,9 +263,91 @@ impl CommandVocabulary {
 
     /// Resolves a typed line to a command's main name and its arguments. For example, `kill 2` and
     /// `please shut down 2.` both become `crash 2`.
+    ///
+    /// # Errors
+    ///
+    /// If the line has no command or two, or more likely means another one.
     pub fn resolve_line(&self, typed_line: &str) -> Result<CanonicalLine, CommandLookupError> {
         let line = strip_preambles(typed_line.trim());
+        let resolve = || {
+            self.resolve_words(line)
+                .or_else(|error| self.resolve_request_with_server(line).ok_or(error))
+        };
+        if self.reading == LineReading::Former {
+            return resolve();
+        }
 
+        if let Some(request) = self.resolve_serialized_request(line) {
+            return Ok(request);
+        }
+        if let Some((first, second)) = self.split_into_two_commands(line) {
+            return Err(CommandLookupError::Doubtful(format!(
+                "These are two commands. Give each its own line: `{}`, and then `{}`",
+                brief(first),
+                brief(second)
+            )));
+        }
+
+        let canonical_line = resolve()?;
+        let cleaned_line = strip_punctuation_and_call_parens(line);
+        let (first_word, _) = split_command_and_arguments(&cleaned_line);
+        match find_doubt_about_word(first_word, &canonical_line) {
+            Some(refusal) => Err(CommandLookupError::Doubtful(refusal)),
+            None => Ok(canonical_line),
+        }
+    }
+
+    /// Resolves a request as saves write it, e.g. `Propose(to: None, command: "x=1")`. The whole
+    /// line becomes the arguments of its verb.
+    fn resolve_serialized_request(&self, line: &str) -> Option<CanonicalLine> {
+        let (name, _) = parse_serialized_request(line)?;
+        Some(CanonicalLine::new(self.find_by_name(name)?, line))
+    }
+
+    /// Splits a line such as `write x=1; crash 2`. Returns `None` if it has only one command.
+    fn split_into_two_commands<'a>(&self, line: &'a str) -> Option<(&'a str, &'a str)> {
+        // Any words can follow in a free text, which a request to the store is only within quotes.
+        let takes_any_words = |first: &CanonicalLine| match first.name {
+            "propose" | "propose-in" | "read" => {
+                self.machine_vtable.is_custom_machine() || first.arguments.contains(['"', '\'', '“', '‘'])
+            }
+            name => self.find_by_name(name).is_some_and(|entry| entry.takes_text),
+        };
+        // In `partition Al; Bo` and `partition node 1; node 2`, the second part is a group.
+        let is_command = |text: &str| {
+            let (first_word, _) = split_command_and_arguments(text);
+            self.resolve_words(text).is_ok_and(|second| {
+                let is_whole_word = second.is_translated || self.find_by_name(first_word).is_some();
+                is_whole_word && !["node", "nodes", LEADER].contains(&second.name)
+            })
+        };
+
+        split_at_command_separators(line).find(|(first, second)| {
+            is_command(second)
+                && self
+                    .resolve_words(first)
+                    .is_ok_and(|first| !takes_any_words(&first))
+        })
+    }
+
+    /// Resolves a synonym of a request that ends with its server: `append x 1 at S3` becomes
+    /// `propose append x 1 at S3`.
+    fn resolve_request_with_server(&self, line: &str) -> Option<CanonicalLine> {
+        if self.machine_vtable.is_custom_machine() {
+            return None;
+        }
+
+        split_at_prepositions(line)
+            .into_iter()
+            .find_map(|(request, server)| {
+                let mut request = self.resolve_words(request).ok()?;
+                request.arguments = format!("{} at {server}", request.arguments);
+                ["propose", "read"].contains(&request.name).then_some(request)
+            })
+    }
+
+    /// Resolves the name, the alias, the prefix or the synonym in a line without preambles.
+    fn resolve_words(&self, line: &str) -> Result<CanonicalLine, CommandLookupError> {
         // A command that takes free text keeps it unchanged. No synonym may match `save to disk`.
         let (first_word, arguments) = split_command_and_arguments(line);
         if let Ok(entry) = self.find_by_name_or_prefix(first_word)

@@ -44,7 +44,7 @@ impl WaitCommand {
             return Some(self.to_string());
         };
 
-        let condition_text = format_condition_with_names(condition, &context.names.names_for_commands());
+        let condition_text = format_condition_with_names(condition, &context.names.display_names());
         let reparsed = Self::parse_until(&condition_text, context).ok()?;
         if reparsed != *self {
             return None;

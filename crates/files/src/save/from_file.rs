@@ -134,7 +134,7 @@ pub(super) fn check_total_disk_size(file: &SaveFile) -> Result<(), String> {
         NodesFile::Listed(nodes) => {
             disk::check_total_disk_bytes(nodes.iter()).map_err(|SaveProblem(message)| message)
         }
-        NodesFile::Count(_) | NodesFile::Typed(_) => Ok(()),
+        NodesFile::Count(_) | NodesFile::Typed { .. } => Ok(()),
     }
 }
 
@@ -166,7 +166,7 @@ pub(super) fn build_world_image(file: SaveFile) -> Result<WorldImage, LocatedSav
         past: _,
         nodes,
     } = file;
-    if matches!(&nodes, NodesFile::Typed(logs) if logs.is_figure_2) {
+    if matches!(&nodes, NodesFile::Typed { logs, .. } if logs.is_figure_2) {
         settings.figure_2 = Switch::On;
     }
 
@@ -402,7 +402,7 @@ fn index_nodes_by_id(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, Sav
             _ => return Err(wrong_count_problem(count)),
         },
         NodesFile::Listed(nodes) => nodes.0,
-        NodesFile::Typed(logs) => node::typed_logs_to_node_files(&logs),
+        NodesFile::Typed { logs, .. } => node::typed_logs_to_node_files(&logs),
     };
     if nodes.is_empty() {
         return Err(wrong_count_problem(0));

@@ -67,7 +67,7 @@ fn reduce_to_outline(file: SaveFile) -> SaveFile {
         NodesFile::Listed(nodes) => {
             NodesFile::Listed(nodes.into_iter().map(reduce_node_to_outline).collect())
         }
-        shorthand @ (NodesFile::Count(_) | NodesFile::Typed(_)) => shorthand,
+        shorthand @ (NodesFile::Count(_) | NodesFile::Typed { .. }) => shorthand,
     };
 
     // Keep the links that were cut or configured, but not their traffic.

@@ -143,7 +143,7 @@ impl<'a> SaveOverview<'a> {
         match &self.file.nodes {
             NodesFile::Count(count) => usize::try_from(*count).unwrap_or(usize::MAX),
             NodesFile::Listed(nodes) => nodes.len(),
-            NodesFile::Typed(logs) => logs.rows.len(),
+            NodesFile::Typed { logs, .. } => logs.rows.len(),
         }
     }
 
@@ -151,7 +151,7 @@ impl<'a> SaveOverview<'a> {
     fn nodes_with_ids(&self) -> impl Iterator<Item = (NodeId, &NodeFile)> {
         let nodes = match &self.file.nodes {
             NodesFile::Listed(nodes) => &nodes[..],
-            NodesFile::Count(_) | NodesFile::Typed(_) => &[],
+            NodesFile::Count(_) | NodesFile::Typed { .. } => &[],
         };
         let default_ids = (1..).map(NodeId::new);
         default_ids

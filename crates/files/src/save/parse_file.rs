@@ -2,9 +2,10 @@
 
 use raft_play_syntax::position;
 
-use super::format::{SaveFile, SaveHeader};
+use super::format::{NodesFile, SaveFile, SaveHeader};
 use super::numbers::{OversizedNumber, reject_oversized_numbers};
 use super::{SAVE_VERSION, SaveError, SyntaxError, from_ron, migration, typed, whole_save_error, wrong_kind};
+use crate::teaching::possible::votes::fill_in_terms_and_votes;
 
 /// The shortest valid save.
 const SHORTEST_SAVE: &str = "(nodes: 5)";
@@ -26,7 +27,7 @@ pub(super) fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveEr
     }
 
     // Try the current format first, then version 1.
-    let file = match typed::deserialize_save_file(text) {
+    let mut file = match typed::deserialize_save_file(text) {
         Ok(file) => file,
         Err(error) => match try_parse_as_version_1(&header, text, name)? {
             Some(file) => file,
@@ -47,6 +48,11 @@ pub(super) fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveEr
             name,
             "it has no `nodes`. The shortest save is (nodes: 5)",
         ));
+    }
+
+    // This needs a search, so it is done here, and not once for each seed.
+    if let NodesFile::Typed { logs, .. } = &mut file.nodes {
+        fill_in_terms_and_votes(logs);
     }
     Ok(file)
 }

@@ -6,14 +6,12 @@ use serde::Deserialize;
 use super::Template;
 use crate::language::ServerNameResolver;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
-use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels};
+use crate::language::typed_logs::LogTableLabels;
 
 /// The labels of a start, as its author wrote them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StartStateLabels {
     labels: LogTableLabels,
-    /// True if the start's typed logs have a command such as `1:x = 3`.
-    has_spaced_assignment: bool,
 }
 
 impl StartStateLabels {
@@ -22,7 +20,6 @@ impl StartStateLabels {
         let labels = start.file.labels.clone().or_else(|| start.file.nodes.labels());
         Self {
             labels: labels.unwrap_or_default(),
-            has_spaced_assignment: start.file.nodes.has_spaced_assignment(),
         }
     }
 
@@ -40,7 +37,7 @@ impl StartStateLabels {
 
     /// Returns the server names to display to the user.
     pub fn shown_names(&self) -> ServerNames {
-        ServerNameResolver::for_file(self.names()).display_names()
+        ServerNameResolver::new(self.names()).display_names()
     }
 
     /// Returns the labels to store with a run, or `None` if they are the defaults.
@@ -52,23 +49,8 @@ impl StartStateLabels {
         (labels != LogTableLabels::default()).then_some(labels)
     }
 
-    /// Returns the warnings for the author of a task or an experiment.
-    pub fn remarks(&self) -> Vec<String> {
-        let names_remark = self.warn_about_ignored_names().map(str::to_owned);
-        names_remark
-            .into_iter()
-            .chain(self.warn_about_spaced_assignment())
-            .collect()
-    }
-
-    /// Returns a warning if the start has a command such as `1:x = 3`.
-    pub fn warn_about_spaced_assignment(&self) -> Option<String> {
-        self.has_spaced_assignment
-            .then(|| LogNotationAmbiguity::SpacedAssignment.to_string())
-    }
-
     /// Returns a warning if the server names in the start are ignored.
-    fn warn_about_ignored_names(&self) -> Option<&'static str> {
+    pub fn warn_about_ignored_names(&self) -> Option<&'static str> {
         // Rows called `1`, `2` and `3` are shown with their usual names anyway.
         let has_custom_names = self.labels.display_names().custom_names().next().is_some();
         let are_names_ignored = has_custom_names && self.labels.shadows_usual_names();
@@ -87,8 +69,7 @@ pub struct ConditionWithServerNames(WrittenCondition);
 impl ConditionWithServerNames {
     /// Resolves the server names in the condition, using the labels of a start.
     pub fn resolve_server_names(&self, labels: &StartStateLabels) -> Result<Condition, ConditionError> {
-        self.0
-            .resolve_with_names(ServerNameResolver::for_file(labels.names()))
+        self.0.resolve_with_names(ServerNameResolver::new(labels.names()))
     }
 
     /// True if the condition can't be resolved with the default server names alone.

@@ -5,12 +5,14 @@ use std::sync::Arc;
 use raft_simulator::playground::MachineVtable;
 use ron::value::RawValue;
 
-use super::format::SaveFile;
+use super::format::{NodesFile, SaveFile};
 use super::parse_file::parse_save_file;
 use super::validate::{ClusterStartValidation, build_save, validate_and_build_save};
 use super::{
     BYTES_MAX, Save, SaveError, check_text_size, place_of, scalar, shipped_names, shipped_text, typed,
 };
+use crate::language::LineReading;
+use crate::language::typed_logs::TypedLogs;
 use crate::notation::{extract_with_position_padding, find_subslice_range};
 
 /// A save that can start with any seed.
@@ -76,6 +78,22 @@ impl Template {
                 scalar::brief(shorthand),
                 shipped_names().collect::<Vec<_>>().join(", ")
             ),
+        })
+    }
+
+    /// Returns the template with its typed logs in the former reading. Returns `None` if it has no
+    /// typed logs.
+    pub(crate) fn with_former_logs(&self) -> Option<Self> {
+        let mut file = SaveFile::clone(&self.file);
+        let NodesFile::Typed { logs, text } = &mut file.nodes else {
+            return None;
+        };
+        *logs = TypedLogs::parse(text, LineReading::Former).ok()?;
+
+        validate_and_build_save(file.clone(), "", &self.name, MachineVtable::key_value()).ok()?;
+        Some(Self {
+            file: Arc::new(file),
+            name: self.name.clone(),
         })
     }
 

@@ -73,7 +73,7 @@ impl UnresolvedSaveParts {
 
     /// Resolves custom server names in the notes' conditions. An error includes its note's index.
     pub(super) fn resolve_server_names(&mut self) -> Result<(), (usize, ConditionError)> {
-        let resolver = ServerNameResolver::for_file(&self.server_names);
+        let resolver = ServerNameResolver::new(&self.server_names);
         for (index, note) in self.notes.iter_mut().enumerate() {
             note.resolve_server_names(resolver)
                 .map_err(|error| (index, error))?;

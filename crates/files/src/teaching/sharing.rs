@@ -4,6 +4,7 @@
 
 use super::homework::TaskText;
 use super::slides::{CompiledLecture, LecturePart, pack_lecture, redact_private_text};
+use crate::language::LineReading;
 use crate::save::script::Script;
 use crate::save::share::{Begun, ShareError, Shared};
 use crate::save::{Save, SavedRun};
@@ -14,8 +15,10 @@ pub enum SharedMaterial<'a> {
     Lecture {
         /// Its text.
         text: &'a str,
+        /// How its lines are read.
+        reading: LineReading,
         /// Compiles a text as the recipient's program will.
-        compile: fn(&str) -> CompiledLecture,
+        compile: fn(&str, LineReading) -> CompiledLecture,
     },
     /// A state with its past.
     Run(Box<SavedRun>),
@@ -33,12 +36,16 @@ pub enum SharedMaterial<'a> {
 /// | a task with answers | all but the handout, because the work on it is the teacher's solution |
 pub fn encode_for_students(material: SharedMaterial<'_>) -> Result<String, ShareError> {
     match material {
-        SharedMaterial::Lecture { text, compile } => {
+        SharedMaterial::Lecture {
+            text,
+            reading,
+            compile,
+        } => {
             let redacted_text = redact_private_text(text);
             if redacted_text != text {
-                check_slides_are_equal(compile(text), compile(&redacted_text))?;
+                check_slides_are_equal(compile(text, reading), compile(&redacted_text, reading))?;
             }
-            pack_lecture(&redacted_text)
+            pack_lecture(&redacted_text, reading)
         }
         SharedMaterial::Run(mut run) => {
             if let Some(task) = find_task_with_answers(&run.save) {

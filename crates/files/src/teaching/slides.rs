@@ -60,6 +60,7 @@ pub(crate) use self::transcript::extract_slide_transcripts;
 pub use self::write::{
     ExportedLecture, FirstSlideMoment, LectureExportError, export_run_as_lecture, has_exportable_bookmarks,
 };
+use crate::language::{CanonicalLine, LineReading};
 use crate::save::SavedRun;
 use crate::teaching::lecture;
 use crate::teaching::lecture::Lecture;
@@ -99,6 +100,8 @@ pub struct CompiledLecture {
     pub hidden_parts: BTreeMap<usize, LecturePart>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
+    /// True if each `# recorded` stamp has the commands and the result that the lecture has there.
+    pub matches_all_stamps: bool,
     /// The number of the first line that opens one of the author's files.
     pub first_file_opening_line: Option<usize>,
 }
@@ -106,7 +109,7 @@ pub struct CompiledLecture {
 /// The services that the compiler needs from the screen: command names, view commands and files.
 pub trait LectureCompileHost {
     /// Resolves an alias or an abbreviation in a typed line to the command's main name.
-    fn canonicalize_line(&self, typed: &str) -> Result<crate::language::CanonicalLine, String>;
+    fn canonicalize_line(&self, typed: &str, reading: LineReading) -> Result<CanonicalLine, String>;
 
     /// Validates a command that is neither about the cluster nor about time, such as `speed 2`.
     /// It must change only the view.
@@ -128,8 +131,33 @@ pub trait LectureCompileHost {
 
 impl CompiledLecture {
     /// Parses and rehearses the Markdown of a lecture. `default_title` is used if it has no title.
-    pub fn compile(text: &str, default_title: &str, host: &dyn LectureCompileHost) -> Self {
-        compile::compile_lecture(text, default_title, host)
+    ///
+    /// A lecture that 0.1.10 has recorded gets the former reading, if only that repeats its run.
+    pub fn compile(
+        text: &str,
+        default_title: &str,
+        reading: LineReading,
+        host: &dyn LectureCompileHost,
+    ) -> Self {
+        let compile = |reading| compile::compile_lecture(text, default_title, reading, host);
+
+        let lecture = compile(reading);
+        if lecture.repeats_its_run() || reading == LineReading::Former || !stamp::has_former_stamp(text) {
+            return lecture;
+        }
+        let former_lecture = compile(LineReading::Former);
+        if former_lecture.repeats_its_run() && former_lecture.matches_all_stamps {
+            former_lecture
+        } else {
+            lecture
+        }
+    }
+
+    /// True if the lecture has no mistake, and no block ends differently than when it was recorded.
+    fn repeats_its_run(&self) -> bool {
+        !self.findings.iter().any(|finding| {
+            finding.is_mistake || finding.content_problem == Some(SlideContentProblem::Shifted)
+        })
     }
 
     /// Returns the findings that keep the lecture from being presented.

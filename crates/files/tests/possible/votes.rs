@@ -69,7 +69,7 @@ fn open_logs(logs: &str) -> Save {
     state.with_implied_votes().save().unwrap()
 }
 
-/// Returns the cluster that a task or a lecture starts with.
+/// Returns the cluster that a quiz starts with.
 fn open_logs_without_votes(logs: &str) -> Save {
     parse_logs(logs).fill_unknown_logs().save().unwrap()
 }
@@ -142,7 +142,6 @@ fn logs_get_no_votes_if_no_server_can_win_a_used_term() {
         let start = open_logs_without_votes(logs);
         assert_eq!(open_logs(logs).image, start.image, "{logs}");
         assert_eq!(parse_logs(logs).describe_implied_votes(), None, "{logs}");
-        assert_eq!(start.warn_about_missing_votes(None), None, "{logs}");
     }
 }
 
@@ -157,35 +156,12 @@ fn run_of_an_answer_starts_with_implied_votes() {
     ));
 }
 
-/// Returns the logs that the warning about `logs` recommends, or `None` if there is no warning.
-fn extract_advice(logs: &str) -> Option<String> {
-    let warning = open_logs_without_votes(logs).warn_about_missing_votes(None)?;
-    Some(warning.split('`').nth(1).expect("it has advice").to_owned())
-}
-
-/// Asserts that a scene with the logs `advice` is possible, and needs no votes.
-fn assert_is_safe_scene(advice: &str) {
-    let scene = save::parse(&format!("(nodes: {advice:?})"), "scene").unwrap();
-    let cluster = restore_without_records(&scene).snapshot();
-    assert_eq!(possible::obstacle(&cluster), None, "{advice}");
-    assert_eq!(scene.warn_about_missing_votes(None), None, "{advice}");
-}
-
 #[test]
-fn warning_recommends_logs_that_need_no_votes() {
-    for (logs, _) in list_unsafe_starts() {
-        assert_is_safe_scene(&extract_advice(logs).expect(logs));
+fn scene_starts_with_implied_votes() {
+    for (logs, commands) in list_unsafe_starts() {
+        let scene = save::parse(&format!("(nodes: {logs:?})"), "scene").unwrap();
+        assert!(!leads_to_violation(&scene, &commands), "{logs}");
     }
-
-    assert_eq!(
-        extract_advice("1 t1 / 1 2:x=2 t2 down / 1 t2").unwrap(),
-        "1 t2 / 1 (2,x=2) t2 down / 1 t2"
-    );
-    // Both leaders stay.
-    assert_eq!(
-        extract_advice("1 t1 leader / 1 t2 leader / 1 t2").unwrap(),
-        "1 t1 leader / 1 2 t2 leader / 1 2 t2"
-    );
 }
 
 /// Returns the states of a random run as typed logs, with their terms, roles and commands.
@@ -304,7 +280,6 @@ fn check_typed_logs(logs: &str, seed: u64, run_count: u64, coverage: &mut Covera
     }
 
     if has_votes {
-        assert_is_safe_scene(&extract_advice(logs).expect(logs));
         if is_called_possible(logs) {
             let answer = possible::ask(&start, Question::Occurs, &mut || true).unwrap();
             assert_eq!(answer.answer, Verdict::Yes, "{logs}: {}", answer.reason);

@@ -284,7 +284,6 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     pub(super) fn command_scope(&self) -> CommandScope<'_> {
         CommandScope {
             selected: None,
-            keeps_text_of_writes: self.is_running_startup_lines,
             ..self.app.workspace.command_scope()
         }
     }

@@ -251,9 +251,16 @@ impl<'a, W: Playable> Repl<'a, W> {
         let cluster_number_before = self.runner.run_position().cluster_number;
         let command_count_before = self.runner.app.workspace.session.commands().len();
 
+        // A task may forbid the command that the advice names.
+        let is_in_task = self.runner.app.workspace.view.assignment.is_some();
         self.runner
             .execute_line(parsed)
-            .map_err(|error| self.add_server_suggestion_to_error(parsed, error))?;
+            .map_err(|error| match feedback.on_refusal {
+                Some(advice) if !is_in_task => {
+                    LineError::new(&parsed.text, format!("{}. {advice}", error.problem))
+                }
+                Some(_) | None => self.add_server_suggestion_to_error(parsed, error),
+            })?;
 
         // A note would play over many frames. Turning a second time skips to its end.
         let turns_notes = matches!(parsed.action, Action::TurnNotes(_));

@@ -12,7 +12,6 @@ use tui_input::Input;
 mod answer;
 mod commands;
 mod lookup;
-mod request_hints;
 mod scope;
 mod search;
 

@@ -10,6 +10,7 @@ use std::path::PathBuf;
 
 use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
+use raft_play_files::language::LineReading;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::{CommandKind, SceneNote};
 use raft_play_files::save::past::Pose;
@@ -147,7 +148,7 @@ pub(crate) trait SaveFiles<W> {
 
     /// Compiles the text of a Markdown file. By default, the lecture can open only included scenes.
     fn compile_markdown(&self, _name: &str, text: &str) -> CompiledLecture {
-        super::markdown::compile_shared_lecture(text)
+        super::markdown::compile_shared_lecture(text, LineReading::Current)
     }
 
     /// If `without --save` wrote the save `name`, returns the rule whose story it tells.

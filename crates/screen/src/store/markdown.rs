@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::language::CanonicalLine;
+use raft_play_files::language::{CanonicalLine, LineReading};
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::ShareError;
@@ -35,6 +35,7 @@ use crate::state::view::{Host, Selection, View};
 pub(crate) struct OpenMarkdownLecture {
     pub(crate) origin: LectureOrigin,
     pub(crate) text: String,
+    pub(crate) reading: LineReading,
     /// True if a student goes through it, without presenter mode and speaker notes.
     pub(crate) is_self_study: bool,
     /// See [`CompiledLecture::first_file_opening_line`].
@@ -48,6 +49,7 @@ impl OpenMarkdownLecture {
     pub(crate) fn encode_slides(&self) -> Result<String, ShareError> {
         encode_for_students(SharedMaterial::Lecture {
             text: &self.text,
+            reading: self.reading,
             compile: compile_shared_lecture,
         })
     }
@@ -77,8 +79,12 @@ struct LectureCompileEnvironment<'a> {
 }
 
 impl LectureCompileHost for LectureCompileEnvironment<'_> {
-    fn canonicalize_line(&self, typed: &str) -> Result<CanonicalLine, String> {
-        palette::canonicalize_line_without_scope(typed, "`raft-play grade --words` lists the commands")
+    fn canonicalize_line(&self, typed: &str, reading: LineReading) -> Result<CanonicalLine, String> {
+        palette::canonicalize_line_without_scope(
+            typed,
+            reading,
+            "`raft-play grade --words` lists the commands",
+        )
     }
 
     /// Checks that `line` is a valid command for the view, such as `speed 2`.
@@ -118,7 +124,6 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         cluster,
         selected: None,
         history_position: &PRESENT,
-        keeps_text_of_writes: true,
         command_prefix: CommandPrefix::Colon,
         host: Host::Terminal,
         servers: Servers::Simulated,
@@ -169,7 +174,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
         read_picture: &read_picture,
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
     };
-    compile_markdown(text, name, &environment)
+    compile_markdown(text, name, LineReading::Current, &environment)
 }
 
 /// Calls `callback` with a compile host for the script in the file `name`. That host loads saves
@@ -225,8 +230,8 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
 
 /// Compiles the Markdown in a share code. It can't open files, because its author must not be able
 /// to read the files of its readers.
-pub fn compile_shared_lecture(text: &str) -> CompiledLecture {
-    compile_without_files(text, "lesson", &|_| {
+pub fn compile_shared_lecture(text: &str, reading: LineReading) -> CompiledLecture {
+    compile_without_files(text, "lesson", reading, &|_| {
         Err("A lecture from a link can open only included scenes".to_owned())
     })
 }
@@ -238,7 +243,7 @@ pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Resul
         Some((_, start)) => Ok(start.clone()),
         None => Err(String::new()),
     };
-    let lecture = compile_without_files(&exported.text, name, &load_start);
+    let lecture = compile_without_files(&exported.text, name, LineReading::Current, &load_start);
 
     if let Some(mistake) = lecture.mistakes().next() {
         return Err(format!("This run can't become a lecture. {}", mistake.text));
@@ -247,22 +252,32 @@ pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Resul
 }
 
 /// Compiles a lecture that has no folder. It gets its saves from `load_save`, and has no pictures.
-fn compile_without_files(text: &str, name: &str, load_save: LoadSaveFn<'_>) -> CompiledLecture {
+fn compile_without_files(
+    text: &str,
+    name: &str,
+    reading: LineReading,
+    load_save: LoadSaveFn<'_>,
+) -> CompiledLecture {
     let environment = LectureCompileEnvironment {
         load_save,
         read_picture: &|_| Err(PictureError::Missing),
         check_save_location: &|_| None,
     };
-    compile_markdown(text, name, &environment)
+    compile_markdown(text, name, reading, &environment)
 }
 
 /// Parses and rehearses a lecture. Its default title is the stem of `file_name`.
-fn compile_markdown(text: &str, file_name: &str, host: &dyn LectureCompileHost) -> CompiledLecture {
+fn compile_markdown(
+    text: &str,
+    file_name: &str,
+    reading: LineReading,
+    host: &dyn LectureCompileHost,
+) -> CompiledLecture {
     let title = Path::new(file_name)
         .file_stem()
         .unwrap_or_default()
         .to_string_lossy();
-    CompiledLecture::compile(text, &title, host)
+    CompiledLecture::compile(text, &title, reading, host)
 }
 
 /// Fails with all mistakes of a lecture, if it has any. Each one is prefixed with `name`.

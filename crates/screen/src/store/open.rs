@@ -2,6 +2,7 @@
 
 pub(crate) mod lecture;
 
+use raft_play_files::language::LineReading;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, Shared};
 use raft_play_files::teaching::course::{Course, Progress};
@@ -206,7 +207,10 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         let (origin, text) = match opening {
             Opening::Name(name) | Opening::Lecture(name, _) => {
                 let text = self.load_markdown_text(name)?;
-                (LectureOrigin::Name(name.clone()), text)
+                (
+                    LectureOrigin::Name(name.clone()),
+                    text.map(|text| (text, LineReading::Current)),
+                )
             }
             Opening::Code(code) => {
                 let text = unpack_lecture(code)?.map_err(FileError::from);
@@ -217,9 +221,10 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         let is_presented = matches!(opening, Opening::Lecture(..));
 
         // The use of files and pictures is only known after the lecture is compiled.
-        Some(text.map(|text| OpenMarkdownLecture {
+        Some(text.map(|(text, reading)| OpenMarkdownLecture {
             origin,
             text,
+            reading,
             is_self_study: !is_presented,
             first_line_opening_file: None,
             reads_pictures: false,

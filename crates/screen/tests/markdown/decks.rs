@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use raft_play_files::language::LineReading;
 use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_screen::app::handout::handout;
@@ -136,7 +137,12 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
         let text = [before, SLIDES, after].concat();
         assert_eq!(summarize_parts(&text)[0], ": Why? (Answer)", "{text}");
         assert_eq!(finding_lines(&text), remarks, "{text}");
-        assert_eq!(compile_shared_lecture(&text).parts[0].slides[0].note.show, "Why?");
+        assert_eq!(
+            compile_shared_lecture(&text, LineReading::Current).parts[0].slides[0]
+                .note
+                .show,
+            "Why?"
+        );
     }
 
     for (before, after) in [
@@ -270,7 +276,8 @@ fn a_lecture_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         );
         assert_eq!(save(&format!("{path}.ron")), None, "{path}");
 
-        let from_link = compile_shared_lecture(&format!("```raft\nopen {path}.ron\n```\nA"));
+        let from_link =
+            compile_shared_lecture(&format!("```raft\nopen {path}.ron\n```\nA"), LineReading::Current);
         assert!(
             from_link.findings[0].text.contains("only included scenes"),
             "{path}"
@@ -328,7 +335,7 @@ fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
                     "{tag}"
                 );
                 assert!(
-                    attribute != "href=" || pair[1].starts_with("page.html#share=rp2."),
+                    attribute != "href=" || pair[1].starts_with("page.html#share=rp3."),
                     "{tag}"
                 );
             }

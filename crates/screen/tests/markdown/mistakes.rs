@@ -1,6 +1,6 @@
 //! Each mistake in a lecture is reported with its line, and an untrusted lecture can do no harm.
 
-use raft_play_files::language::{CommandVocabulary, verbs};
+use raft_play_files::language::{CommandVocabulary, LineReading, verbs};
 use raft_play_files::teaching::slides::pack_lecture;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
@@ -131,8 +131,10 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     }
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
-    let file_vocabulary =
-        CommandVocabulary::for_cluster_commands(raft_simulator::playground::MachineVtable::key_value());
+    let file_vocabulary = CommandVocabulary::for_cluster_commands(
+        raft_simulator::playground::MachineVtable::key_value(),
+        LineReading::Current,
+    );
     let find = |word| {
         file_vocabulary
             .find_by_name_or_prefix(word)
@@ -161,7 +163,11 @@ fn a_shared_lecture_opens_no_file_and_slide_text_is_sanitized() {
     std::fs::write(&save, "(nodes: 2, notes: [\"Press `:quit`.\"])").unwrap();
 
     let mut student = Learner::new(folder.path());
-    let code = pack_lecture(&format!("```raft\nopen {}\n```", save.display())).unwrap();
+    let code = pack_lecture(
+        &format!("```raft\nopen {}\n```", save.display()),
+        LineReading::Current,
+    )
+    .unwrap();
     let error = student.app.open(Opening::Code(code)).unwrap_err();
     assert!(error.contains("only included scenes"), "{error}");
 

@@ -1,5 +1,6 @@
 //! Hidden text is on no slide and in no share code, and all slides keep their numbers.
 
+use raft_play_files::language::LineReading;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
 use raft_play_files::teaching::slides::{
     CompiledLecture, INCLUDED_MARKDOWN_LECTURES, TextBlock, TextSpan, unpack_lecture,
@@ -172,10 +173,11 @@ fn generate_lecture(random: &mut Random) -> String {
 fn share(text: &str) -> String {
     let material = SharedMaterial::Lecture {
         text,
+        reading: LineReading::Current,
         compile: compile_shared_lecture,
     };
     let code = encode_for_students(material).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    unpack_lecture(&code).unwrap().unwrap()
+    unpack_lecture(&code).unwrap().unwrap().0
 }
 
 /// Returns each part's number in links, and the text of its slides.
@@ -190,7 +192,7 @@ fn list_slides(lecture: &CompiledLecture) -> Vec<String> {
 }
 
 fn assert_secrets_stay_private(text: &str) {
-    let lecture = compile_shared_lecture(text);
+    let lecture = compile_shared_lecture(text, LineReading::Current);
     let titles: Vec<&str> = lecture.parts.iter().map(|part| &*part.title).collect();
     let seen = format!("{} {titles:?} {:?}", lecture.title, list_slides(&lecture));
     assert!(!seen.contains("secret"), "{seen}\n{text}");
@@ -201,7 +203,7 @@ fn assert_secrets_stay_private(text: &str) {
         "{shared_text}\n{text}"
     );
     assert_eq!(
-        list_slides(&compile_shared_lecture(&shared_text)),
+        list_slides(&compile_shared_lecture(&shared_text, LineReading::Current)),
         list_slides(&lecture)
     );
 }
@@ -210,7 +212,11 @@ fn assert_random_lectures_keep_their_secrets(seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let text = generate_lecture(&mut Random::new(seed, 0));
         // Two lists of choices in a row are a mistake, for example.
-        if compile_shared_lecture(&text).mistakes().next().is_none() {
+        if compile_shared_lecture(&text, LineReading::Current)
+            .mistakes()
+            .next()
+            .is_none()
+        {
             assert_secrets_stay_private(&text);
         }
     }
@@ -251,9 +257,13 @@ fn each_tool_can_hide_a_slide_without_renumbering_the_others() {
             .replace("true", "false")
             .replace("hidden", "x")
             .replace("skip_slide", "pause");
-        let mut expected = list_slides(&compile_shared_lecture(&shown_text));
+        let mut expected = list_slides(&compile_shared_lecture(&shown_text, LineReading::Current));
         expected.retain(|slide| !slide.contains("secret"));
-        assert_eq!(list_slides(&compile_shared_lecture(&text)), expected, "{text}");
+        assert_eq!(
+            list_slides(&compile_shared_lecture(&text, LineReading::Current)),
+            expected,
+            "{text}"
+        );
     }
 }
 
@@ -261,7 +271,10 @@ fn each_tool_can_hide_a_slide_without_renumbering_the_others() {
 fn front_matter_hides_the_first_slide_and_its_title() {
     let text = "---\ntheme: seriph\ndisabled: true\n---\n\n# secret\n\n---\n\nlast\n";
     assert_secrets_stay_private(text);
-    assert_eq!(list_slides(&compile_shared_lecture(text)), ["2 last"]);
+    assert_eq!(
+        list_slides(&compile_shared_lecture(text, LineReading::Current)),
+        ["2 last"]
+    );
 }
 
 #[test]
@@ -276,7 +289,9 @@ fn quarto_shows_executable_code_only_with_echo() {
         let text = format!("---\n{settings}\n---\nfirst\n\n{blocks}\n");
         assert_secrets_stay_private(&text);
         assert_eq!(
-            list_slides(&compile_shared_lecture(&text)).last().unwrap(),
+            list_slides(&compile_shared_lecture(&text, LineReading::Current))
+                .last()
+                .unwrap(),
             "1 first\n#| echo: true\none\ntwo"
         );
     }
@@ -286,7 +301,7 @@ fn quarto_shows_executable_code_only_with_echo() {
 fn hidden_paragraph_uses_up_its_number() {
     let text = "first\n\n\\note{secret}\n\n<div hidden>\n\nsecret\n\n</div>\n\nlast\n";
     assert_eq!(
-        list_slides(&compile_shared_lecture(text)),
+        list_slides(&compile_shared_lecture(text, LineReading::Current)),
         ["1 first", "1 first", "1 first", "1 last"]
     );
 }
@@ -313,6 +328,7 @@ fn lecture_is_not_shared_if_its_slides_would_change() {
     // The tag around `a` is mere text without the closing tag in the comment.
     let material = SharedMaterial::Lecture {
         text: "first\n\n## Two\n\n<custom>a <!-- </custom> -->\n",
+        reading: LineReading::Current,
         compile: compile_shared_lecture,
     };
     let error = encode_for_students(material).unwrap_err().to_string();
@@ -327,13 +343,19 @@ fn front_matter_need_not_be_valid_yaml() {
         ("title: \"a # b\" # a comment", "a # b"),
     ] {
         let text = format!("---\n{line}\n---\nfirst\n");
-        assert_eq!(compile_shared_lecture(&share(&text)).title, title);
+        assert_eq!(
+            compile_shared_lecture(&share(&text), LineReading::Current).title,
+            title
+        );
     }
 }
 
 #[test]
 fn attributes_of_html_can_have_entities_and_any_quotes() {
-    let lecture = compile_shared_lecture("<IMG loading ALT = 'a &amp; b > c' src=a.png>");
+    let lecture = compile_shared_lecture(
+        "<IMG loading ALT = 'a &amp; b > c' src=a.png>",
+        LineReading::Current,
+    );
     let [TextBlock::Paragraph(spans)] = &lecture.parts[0].blocks[..] else {
         panic!("{lecture:?}");
     };

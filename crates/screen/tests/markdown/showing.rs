@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use raft_play_files::language::LineReading;
 use raft_play_files::teaching::slides::{SlideAddress, pack_lecture};
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::export::picture;
@@ -33,7 +34,11 @@ fn collect_screens(teacher: &mut Learner, width: u16, height: u16) -> Vec<String
 
 /// Opens `lecture` from a share code, as a student would.
 fn open_as_student(folder: &std::path::Path, lecture: &str) -> Learner {
-    Learner::from_opening(folder, Opening::Code(pack_lecture(lecture).unwrap()), None)
+    Learner::from_opening(
+        folder,
+        Opening::Code(pack_lecture(lecture, LineReading::Current).unwrap()),
+        None,
+    )
 }
 
 #[test]
@@ -228,14 +233,16 @@ fn assert_each_slide_has_a_link(opening: &Opening) {
 
 #[test]
 fn the_slides_of_a_shared_lecture_have_links() {
-    assert_each_slide_has_a_link(&Opening::Code(pack_lecture(THURSDAY).unwrap()));
+    assert_each_slide_has_a_link(&Opening::Code(
+        pack_lecture(THURSDAY, LineReading::Current).unwrap(),
+    ));
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn each_slide_has_a_link() {
     let lecture = || Opening::Lecture("election,figure-8".to_owned(), (1, 1));
-    let code = |lecture| Opening::Code(pack_lecture(lecture).unwrap());
+    let code = |lecture| Opening::Code(pack_lecture(lecture, LineReading::Current).unwrap());
 
     for opening in [code(DECK), code(THURSDAY), lecture()] {
         assert_each_slide_has_a_link(&opening);
@@ -341,7 +348,7 @@ fn a_student_who_quits_continues_as_a_student() {
     let file = folder.path().join("a.md").display().to_string();
     fs::write(&file, THURSDAY).unwrap();
 
-    let code = Opening::Code(pack_lecture(THURSDAY).unwrap());
+    let code = Opening::Code(pack_lecture(THURSDAY, LineReading::Current).unwrap());
     for (opening, start) in [
         (code, "--share CODE"),
         (Opening::Name(file.clone()), &quote_for_shell(&file)),

@@ -58,7 +58,7 @@ fn a_written_lecture_plays_the_same_run() {
         &["logs S0: 1 1 / S1: 1 2 leader / S2: 1", "seed 3"],
         &["open figure-8"],
         &["open stale-read", "seed 5"],
-        &["latency 10", "disk 1"],
+        &["latency 10", "disk 1ms"],
     ];
     const EXTRA_COMMANDS: [&str; 12] = [
         "next",

@@ -8,7 +8,7 @@ use raft_simulator::playground::{ClusterView, Condition, MessageId, NodeView, Ro
 
 use super::fact::parse_fixed_server;
 use super::has_command_in_log;
-use crate::language::compact_spaced_assignment;
+use crate::language::typed_request::compact_spaced_assignment;
 
 /// Words that the parser ignores.
 const FILLER_WORDS: [&str; 6] = ["a", "an", "the", "all", "its", "is"];

@@ -11,7 +11,7 @@ use super::parse::to_index_predicate;
 use super::predicate::{ClusterPredicate, StateAtWaitStart};
 use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim};
 use crate::language::command_kind::CommandKind;
-use crate::language::compact_spaced_assignment;
+use crate::language::typed_request::compact_spaced_assignment;
 
 /// A condition, with the history that claims about durations and about the past need.
 #[derive(Clone, Debug)]
@@ -357,7 +357,7 @@ pub(crate) fn has_command_in_log(node: &NodeView, command: &str) -> bool {
 /// Returns the indices of a command in a node's log. `set x 1` and `x=1` are the same command.
 fn find_command_indices<'a>(node: &'a NodeView, command: &'a str) -> impl Iterator<Item = LogIndex> + 'a {
     // Key-value commands are compared after parsing, and all others byte by byte.
-    // A typed `write x = 1` is recorded as `x=1`, but a file keeps its spaces, so both match.
+    // A typed `write x = 1` is recorded as `x=1`, but a quoted text keeps its spaces, so both match.
     let compact_command = compact_spaced_assignment(command);
     let store_command = compact_command.as_deref().unwrap_or(command);
     let parsed_command = KeyValueCommand::parse(store_command.as_bytes()).ok();

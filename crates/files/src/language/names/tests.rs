@@ -1,8 +1,8 @@
 use raft_simulator::playground::Command;
 
 use super::*;
-use crate::language::{ParseContext, WaitCommand, parse_cluster_commands};
-use crate::rehearsal::Rehearsal;
+use crate::language::{LineReading, ParseContext, WaitCommand, parse_cluster_commands};
+use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::save;
 
 const PEOPLE: [&str; 3] = ["Tom", "Bob", "Olivia"];
@@ -28,7 +28,7 @@ fn parse_with_default_names(line: &str) -> Vec<Command> {
 
 fn parse_on_screen(custom_names: [&str; 3], line: &str) -> Result<Vec<Command>, String> {
     let custom_names = to_server_names(custom_names);
-    let names = ServerNameResolver::for_screen(&custom_names);
+    let names = ServerNameResolver::new(&custom_names);
     new_cluster(ServerNames::default())
         .with_parse_context(|context| parse_cluster_commands(line, &ParseContext { names, ..*context }))
 }
@@ -75,19 +75,23 @@ fn resolves_each_form_of_a_custom_name_but_leaves_free_text_unchanged() {
 }
 
 #[test]
-fn numeric_names_keep_their_released_meaning_in_files_and_on_the_screen() {
-    for (line, meaning_in_file, meaning_on_screen) in [
+fn numeric_names_have_another_meaning_only_in_the_former_reading() {
+    for (line, former_meaning, meaning) in [
         ("elect 1", "elect 2", "elect 1"),
         ("elect S1", "elect 1", "elect 2"),
     ] {
         let mut cluster = new_cluster(to_server_names(NUMBERS));
         assert_eq!(
             cluster.parse_command_line(line),
-            Ok(parse_with_default_names(meaning_in_file))
+            parse_on_screen(NUMBERS, line).map_err(RehearsalError::Unreadable)
+        );
+        assert_eq!(
+            cluster.with_reading(LineReading::Former).parse_command_line(line),
+            Ok(parse_with_default_names(former_meaning))
         );
         assert_eq!(
             parse_on_screen(NUMBERS, line),
-            Ok(parse_with_default_names(meaning_on_screen))
+            Ok(parse_with_default_names(meaning))
         );
     }
 }
@@ -137,7 +141,7 @@ fn conditions_resolve_custom_names_only_where_a_server_is_expected() {
         (PEOPLE, "voters Tom,Bob", "voters 1,2"),
         (PEOPLE, "Bob votes for Tom", "S2 votes for S1"),
         (LETTERS, "a leader and a leads", "a leader and S1 leads"),
-        (NUMBERS, "2 leaders and term 1 at 1", "2 leaders and term 1 at S2"),
+        (NUMBERS, "2 leaders and term 1 at 1", "2 leaders and term 1 at S1"),
     ] {
         assert_eq!(
             parse_until(to_server_names(custom_names), text),

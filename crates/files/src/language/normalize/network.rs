@@ -6,6 +6,7 @@ use raft_consensus::types::NodeId;
 
 use super::words::ArgumentWord;
 use super::{join_words, normalize_servers};
+use crate::language::LineReading;
 use crate::language::arguments::ParseContext;
 
 /// Rewrites `1 to 2` and `1 -> 2` as the one-way link `1>2`. Rewrites `1 from 2`, `1 and 2` and
@@ -67,7 +68,8 @@ pub(super) fn normalize_partition_groups(
         listed_servers.extend(context.parse_node_list(group)?);
     }
     let unlisted_servers: Vec<NodeId> = all_servers
-        .into_iter()
+        .iter()
+        .copied()
         .filter(|id| !listed_servers.contains(id))
         .collect();
     if ends_with_rest {
@@ -84,6 +86,20 @@ pub(super) fn normalize_partition_groups(
         return Err(format!(
             "{} is in no group. Name all servers, or cut one link, as in `cut 1-2`",
             context.display_name(*unlisted)
+        ));
+    }
+
+    // `partition 2/3` more likely gives the sizes of two groups than it cuts off two servers.
+    if let [first, slash, second] = &words[..]
+        && slash.is_one_of("/")
+        && !unlisted_servers.is_empty()
+        && context.reading() == LineReading::Current
+    {
+        let (first_half, second_half) = all_servers.split_at(all_servers.len() / 2);
+        let halves = format_groups(&[first_half.to_vec(), second_half.to_vec()], context);
+        return Err(format!(
+            "List the servers of each group, as in `partition {halves}`. `cut {}-{}` cuts one link",
+            first.text, second.text
         ));
     }
     Ok(groups.join("|"))

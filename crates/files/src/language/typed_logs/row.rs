@@ -1,5 +1,7 @@
 //! Parses one row of typed logs: a name, the entries, and the server's attributes.
 
+use raft_consensus::types::NodeId;
+
 use super::label::{ServerAttributeToken, is_attribute, is_letter_and_number, split_label};
 use super::pieces::{self, is_number};
 use crate::notation::scalar::{brief, neutralised};
@@ -14,6 +16,8 @@ pub(crate) struct TypedLogRow {
     pub(crate) entries: Vec<TypedLogEntry>,
     /// The current term, e.g. from `t4`.
     pub(crate) term: Option<u64>,
+    /// The vote in that term. It can't be typed, but the logs can imply it.
+    pub(crate) vote: Option<NodeId>,
     /// The commit index, e.g. from `c2`.
     pub(crate) commit: Option<u64>,
     pub(crate) is_leader: bool,

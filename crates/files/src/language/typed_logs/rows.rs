@@ -28,6 +28,13 @@ pub(super) fn is_pasted(text: &str) -> bool {
     text.trim().contains(['\n', '\r']) && !text.contains('/')
 }
 
+/// True for `1,1,1 1,1 1`. In `1 1 1, 1 1` and `1, 1, 1`, the space after a comma leaves no doubt.
+pub(super) fn has_two_kinds_of_separators(text: &str) -> bool {
+    let words: Vec<&str> = text.trim().split(' ').collect();
+    let is_list_of_terms = |word: &&str| word.split(',').all(is_number);
+    words.len() > 1 && text.contains(',') && words.iter().all(is_list_of_terms)
+}
+
 /// Returns the lines without bullets and trailing separators. Skips empty lines and table borders.
 pub(super) fn content_lines(text: &str) -> impl Iterator<Item = &str> {
     text.split(['\n', '\r'])

@@ -49,7 +49,7 @@ impl RunCommandFormatter {
             // Write servers as plain numbers: `crash 3` instead of `crash S3`.
             (1..=NODES_MAX).map(|number| Some(number.to_string())).collect()
         } else {
-            ServerNameResolver::for_screen(typed_names).names_for_commands()
+            ServerNameResolver::new(typed_names).display_names()
         };
 
         Self {

@@ -12,7 +12,7 @@ use crate::language::ParseContext;
 pub fn format_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
     let settings = &context.cluster.settings;
     let defaults = Settings::default();
-    let names = context.names.names_for_commands();
+    let names = context.names.display_names();
 
     let mut commands = commands_for_enabled_switches(settings);
     commands.extend(commands_for_changed_limits(&settings.limits, &defaults.limits));

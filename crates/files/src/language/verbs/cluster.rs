@@ -13,6 +13,7 @@ use super::super::node::{parse_node_command, parse_snapshot};
 use super::super::normalize::ArgumentForm;
 use super::{ClusterCommandSpec, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
+use crate::language::doubts::reject_server_as_time;
 
 /// The largest number of entries per message that a user can set.
 const BATCH_LIMIT: u32 = 1_000_000;
@@ -23,7 +24,8 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "election-timeout SPAN",
         "set the range of the election timeouts",
         CommandKind::Set,
-        |text, _| {
+        |text, context| {
+            reject_server_as_time(text, ("election-timeout", "elect"), context)?;
             let (min_ms, max_ms) = parse_election_timeout_range(text)?;
             Ok(Command::ElectionTimeout { min_ms, max_ms })
         },
@@ -35,7 +37,8 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "heartbeat TIME",
         "set the milliseconds between two heartbeats",
         CommandKind::Set,
-        |text, _| {
+        |text, context| {
+            reject_server_as_time(text, ("heartbeat", "fire-timer"), context)?;
             let every_ms = parse_heartbeat_interval(text)?;
             Ok(Command::Heartbeat { every_ms })
         },

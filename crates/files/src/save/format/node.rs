@@ -31,21 +31,16 @@ pub(in crate::save) enum NodesFile {
     /// The state of each server, e.g. `[(role: Leader, log: [1]), (term: 1)]`.
     Listed(List<NodeFile, NODES_MAX>),
     /// Logs in typed notation, e.g. `"1 1 2 / 1"`. The program reads this form but never writes it.
-    Typed(TypedLogs),
+    Typed { logs: TypedLogs, text: String },
 }
 
 impl NodesFile {
     /// Returns the labels of typed logs, such as server names. The other forms have none.
     pub(in crate::save) fn labels(&self) -> Option<LogTableLabels> {
         match self {
-            Self::Typed(logs) => Some(logs.labels.clone()),
+            Self::Typed { logs, .. } => Some(logs.labels.clone()),
             Self::Count(_) | Self::Listed(_) => None,
         }
-    }
-
-    /// True for typed logs with a command such as `1:x = 3`, which sets no key in a file.
-    pub(in crate::save) fn has_spaced_assignment(&self) -> bool {
-        matches!(self, Self::Typed(logs) if logs.ambiguities.contains(&LogNotationAmbiguity::SpacedAssignment))
     }
 }
 
@@ -60,7 +55,7 @@ impl Serialize for NodesFile {
         match self {
             Self::Count(count) => count.serialize(serializer),
             Self::Listed(nodes) => nodes.serialize(serializer),
-            Self::Typed(_) => unreachable!("the program writes a list of servers"),
+            Self::Typed { .. } => unreachable!("the program writes a list of servers"),
         }
     }
 }
@@ -82,17 +77,16 @@ impl<'de> Visitor<'de> for NodesVisitor {
 
     /// Parses typed logs, e.g. `"1 1 2 / 1"`.
     fn visit_str<E: Error>(self, text: &str) -> Result<NodesFile, E> {
-        let logs = TypedLogs::parse_start_of_file(text).map_err(E::custom)?;
+        let logs = text.parse::<TypedLogs>().map_err(E::custom)?;
 
         // Loading a file can't show warnings, so ambiguous notation is an error. The exceptions are a
-        // row that counts up, a possible heading and spaces around `=`, which released files may contain.
+        // row that counts up and a possible heading, which released files may contain.
         for ambiguity in &logs.ambiguities {
             let is_accepted = matches!(
                 ambiguity,
                 LogNotationAmbiguity::ReadAsIndices
                     | LogNotationAmbiguity::HeadingReadAsIndices(_)
                     | LogNotationAmbiguity::HeadingReadAsLog(_)
-                    | LogNotationAmbiguity::SpacedAssignment
             );
             if !is_accepted {
                 return Err(E::custom(ambiguity));
@@ -107,7 +101,8 @@ impl<'de> Visitor<'de> for NodesVisitor {
         if text.trim().parse::<u64>().is_ok() {
             return Err(E::custom("write the number of servers without quotation marks"));
         }
-        Ok(NodesFile::Typed(logs))
+        let text = text.to_owned();
+        Ok(NodesFile::Typed { logs, text })
     }
 
     fn visit_u64<E>(self, count: u64) -> Result<NodesFile, E> {

@@ -37,8 +37,8 @@ pub(super) fn resolve_current_term(file: &NodeFile) -> Term {
     last_entry_term.max(min_term)
 }
 
-/// Converts typed logs, e.g. `1 1 2 / 1`, to one node per row. As in exam questions, a server
-/// without a stated term is in the latest term that had a leader.
+/// Converts typed logs, e.g. `1 1 2 / 1`, to one node per row. A row lacks its term only in the former
+/// reading. It is then in the latest term that had a leader.
 pub(super) fn typed_logs_to_node_files(logs: &TypedLogs) -> Vec<NodeFile> {
     let default_term = latest_term_with_leader(logs);
     logs.rows
@@ -81,6 +81,7 @@ fn typed_row_to_node_file(row: &TypedLogRow, default_term: u64) -> NodeFile {
     NodeFile {
         state,
         term: Some(Term::new(row.term.unwrap_or(default_term))),
+        vote: row.vote,
         role,
         log: row.entries.iter().map(typed_entry_to_entry_file).collect(),
         commit: LogIndex::new(commit),

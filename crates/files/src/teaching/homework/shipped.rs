@@ -153,7 +153,7 @@ impl TaskText {
         let parse_task = |name_matching| -> Result<Task, DocumentError> {
             let student = solution.student.as_deref().map(|name| (name, name_matching));
             let task = text.parse_variant(student, solution.variant.as_deref())?;
-            Ok(task.with_scene_revision_of(solution))
+            Ok(task.with_start_of(solution))
         };
 
         // Early releases selected the variant by the student's name exactly as it was typed.

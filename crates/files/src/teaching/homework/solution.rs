@@ -25,7 +25,7 @@ use raft_simulator::playground::{HostKind, ImageError, MachineVtable, TimedComma
 
 use super::permit::AttemptedCommands;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
-use crate::language::{StoredCommandError, TimedStoredCommand, parse_verb_and_arguments};
+use crate::language::{LineReading, StoredCommandError, TimedStoredCommand, parse_verb_and_arguments};
 use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
 use crate::save::script::written::WrittenScript;
@@ -161,13 +161,13 @@ impl Solution {
             task = task_with_recorded_values;
         }
 
-        // The task may start from a built-in scene that has been revised since.
+        // The task may have had another start in the student's release.
         let has_recorded_start =
             |task: &Task| fingerprint_start(task, &fingerprints.values) == fingerprints.state;
         if has_recorded_start(&task) {
             return Ok(task);
         }
-        Ok(task.with_matching_scene_revision(has_recorded_start))
+        Ok(task.with_matching_earlier_start(has_recorded_start))
     }
 
     /// Grades the solution like [`grade_while`]. `task` should come from [`task`](Self::task).
@@ -255,10 +255,20 @@ impl Solution {
         lines: &[TimedStoredCommand],
         should_continue: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
-        let rehearsal = Rehearsal::of(&task.start)?.with_server_names(task.variant.labels.names().clone());
-        let (commands, faults) = match resolve_allowed_commands(task, rehearsal, lines) {
+        let resolve_lines = |reading| -> Result<_, ImageError> {
+            let rehearsal = Rehearsal::of(&task.start)?
+                .with_server_names(task.variant.labels.names().clone())
+                .with_reading(reading);
+            Ok(resolve_allowed_commands(task, rehearsal, lines))
+        };
+
+        // A handwritten solution doesn't say for which release it was written. It keeps its grade
+        // if a line of it is refused today.
+        let (commands, faults) = match resolve_lines(LineReading::Current)? {
             Ok(commands_and_faults) => commands_and_faults,
-            Err(error) => (Vec::new(), vec![error.to_string()]),
+            Err(error) => {
+                resolve_lines(LineReading::Former)?.unwrap_or_else(|_| (Vec::new(), vec![error.to_string()]))
+            }
         };
 
         let mut resolved_solution = Self {
@@ -342,7 +352,12 @@ fn diagnose_plain_command_lines(text: &str) -> Option<FormatError> {
     }
 
     let is_command = |line: &str| {
-        parse_verb_and_arguments(line.trim().trim_start_matches(':'), MachineVtable::key_value()).is_ok()
+        parse_verb_and_arguments(
+            line.trim().trim_start_matches(':'),
+            MachineVtable::key_value(),
+            LineReading::Former,
+        )
+        .is_ok()
     };
     let first_command_index = text.lines().position(is_command)?;
     Some(FormatError::Syntax {

@@ -23,7 +23,7 @@ use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
 use crate::save::start_labels::StartStateLabels;
 use crate::save::wrong_kind::RonFileKind;
-use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
+use crate::save::{self, DocumentError, SCENES, Save, SaveError, SyntaxError, Template, revision};
 
 /// The shortest valid task.
 const EXAMPLE: &str = "(title: \"…\", start: (nodes: 3), goals: [\"a leader\"])";
@@ -61,6 +61,8 @@ pub struct Task {
     pub notes: Vec<SceneNote>,
     /// Starting state.
     pub start: Save,
+    /// The start in the former reading, if it has typed logs. Solutions of 0.1.10 begin there.
+    pub former_start: Option<Box<Save>>,
     /// Permitted kinds of commands.
     pub permit: Vec<CommandKind>,
     /// Rules that may be broken and restored.
@@ -225,10 +227,10 @@ impl Task {
         let goals = file.resolve_goals(&variant.labels).map_err(error_at_location)?;
         let notes = file.resolve_notes(&variant.labels).map_err(error_at_location)?;
 
-        let start = match variant.seed {
-            Some(seed) => template.with_seed(seed)?,
-            None => template.save()?,
-        };
+        let start = build_start(&template, variant.seed)?;
+        let former_start = template
+            .with_former_logs()
+            .and_then(|template| build_start(&template, variant.seed).ok());
         let to_document_error = |(field, problem)| error_at_field(text, name, field, problem);
         file.validate_conditions(&start, &goals, &notes)
             .map_err(to_document_error)?;
@@ -237,7 +239,10 @@ impl Task {
 
         let file_stem = Path::new(name).file_stem().unwrap_or_default();
         let task_name = neutralised(&file_stem.to_string_lossy());
-        Ok(file.into_task(task_name, variant, start, goals, notes))
+        Ok(Self {
+            former_start: former_start.map(Box::new),
+            ..file.into_task(task_name, variant, start, goals, notes)
+        })
     }
 
     /// Returns a hash of the starting state, to detect solutions that began from a different state.
@@ -258,41 +263,34 @@ impl Task {
         digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
     }
 
-    /// If the task starts from a built-in scene, switches to the revision that a solution started
-    /// from.
-    pub(super) fn with_scene_revision_of(self, solution: &Script) -> Self {
-        // The first release's hashes can't be compared, so its solutions get the oldest revision.
-        self.with_matching_scene_revision(|task| {
+    /// If a solution began with an earlier start of this task, switches to that start.
+    pub(super) fn with_start_of(self, solution: &Script) -> Self {
+        // The first release's hashes can't be compared, so its solutions get the oldest start.
+        self.with_matching_earlier_start(|task| {
             solution.is_recorded_by_first_release() || solution.start == Some(task.start_hash())
         })
     }
 
-    /// If the task starts from a built-in scene, switches to the oldest earlier revision of the
-    /// scene that `is_match` accepts. Otherwise, returns the task unchanged.
-    pub(super) fn with_matching_scene_revision(self, is_match: impl Fn(&Self) -> bool) -> Self {
-        let Some(scene) = self.scene.as_deref() else {
-            return self;
-        };
-
+    /// Switches to the oldest start that this task had in an earlier release, and that `is_match`
+    /// accepts: a revision of its built-in scene, or its typed logs in the former reading.
+    /// Otherwise, returns the task unchanged.
+    pub(super) fn with_matching_earlier_start(self, is_match: impl Fn(&Self) -> bool) -> Self {
         // A name such as `figure-8@1` already pins a revision.
-        if scene.contains('@') {
-            return self;
-        }
+        let scene = self.scene.as_deref().filter(|scene| !scene.contains('@'));
+        let earlier_revisions = scene.into_iter().flat_map(|scene| {
+            let (_, latest_revision) = SCENES.split(scene);
+            (revision::FIRST..latest_revision)
+                .filter_map(|revision| load_scene_revision(scene, revision, self.variant.seed))
+        });
 
-        let (_, latest_revision) = SCENES.split(scene);
-        for revision in revision::FIRST..latest_revision {
-            let Some(start) = load_scene_revision(scene, revision, self.variant.seed) else {
-                continue;
-            };
-            let candidate = Self {
+        let earlier_task = earlier_revisions
+            .chain(self.former_start.as_deref().cloned())
+            .map(|start| Self {
                 start,
                 ..self.clone()
-            };
-            if is_match(&candidate) {
-                return candidate;
-            }
-        }
-        self
+            })
+            .find(is_match);
+        earlier_task.unwrap_or(self)
     }
 
     /// Returns whether a solution started from this task's state, or `None` if that is unknown.
@@ -367,10 +365,14 @@ fn fill_placeholders(text: &str, name: &str, variant: &Variant) -> Result<String
 /// Builds the state of a built-in scene's revision. `seed`, if given, replaces the scene's seed.
 fn load_scene_revision(scene: &str, revision: u32, seed: Option<u64>) -> Option<Save> {
     let scene_text = SCENES.find_text_by_name_and_revision(&SCENES.name_of(scene, revision))?;
-    let template = Template::parse(scene_text, scene).ok()?;
+    build_start(&Template::parse(scene_text, scene).ok()?, seed).ok()
+}
+
+/// Builds the state of a start. `seed`, if given, replaces its own.
+fn build_start(template: &Template, seed: Option<u64>) -> Result<Save, SaveError> {
     match seed {
-        Some(seed) => template.with_seed(seed).ok(),
-        None => template.save().ok(),
+        Some(seed) => template.with_seed(seed),
+        None => template.save(),
     }
 }
 
@@ -430,7 +432,7 @@ impl TaskFile<'_> {
         let mut notes = Vec::new();
         for (index, mut note) in self.notes.iter().cloned().enumerate() {
             let location = SaveProblemLocation::Element("notes", index);
-            note.resolve_server_names(ServerNameResolver::for_file(labels.names()))
+            note.resolve_server_names(ServerNameResolver::new(labels.names()))
                 .map_err(|error| (location, error.to_string()))?;
 
             // Only the notes of a scene can have typed commands.
@@ -544,6 +546,7 @@ impl TaskFile<'_> {
             title: neutralised(&self.title),
             notes,
             start,
+            former_start: None,
             permit,
             rules: self.rules.into_iter().collect(),
             most: command_limit,

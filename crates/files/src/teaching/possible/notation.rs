@@ -10,6 +10,7 @@ use raft_consensus::types::NodeId;
 use super::log::Entry;
 use super::repair;
 use super::state::{KnownServerDetail, Server, State};
+use crate::language::LineReading;
 use crate::language::typed_logs::{FIGURE_2, TypedLogRow, TypedLogs};
 
 impl FromStr for State {
@@ -18,19 +19,18 @@ impl FromStr for State {
     /// Parses logs such as `1 1 2 / - / 1 3 t4 c1`. Missing current terms are chosen so that the
     /// state is possible.
     fn from_str(text: &str) -> Result<Self, String> {
-        let logs = text.parse::<TypedLogs>().map_err(|error| error.to_string())?;
-        Ok(Self::from_typed_logs(logs))
+        Self::parse(text, LineReading::Current)
     }
 }
 
 impl State {
-    /// Like `from_str`, for the start of a file. See [`TypedLogs::parse_start_of_file`].
-    pub(crate) fn parse_start_of_file(text: &str) -> Result<Self, String> {
-        let logs = TypedLogs::parse_start_of_file(text).map_err(|error| error.to_string())?;
+    /// Like `from_str`, in either reading.
+    pub(crate) fn parse(text: &str, reading: LineReading) -> Result<Self, String> {
+        let logs = TypedLogs::parse(text, reading).map_err(|error| error.to_string())?;
         Ok(Self::from_typed_logs(logs))
     }
 
-    fn from_typed_logs(logs: TypedLogs) -> Self {
+    pub(super) fn from_typed_logs(logs: TypedLogs) -> Self {
         let is_term_open: Vec<bool> = logs.rows.iter().map(|row| row.term.is_none()).collect();
         let servers = logs
             .rows

@@ -302,7 +302,7 @@ impl State {
 }
 
 /// Returns `server` as a node of a save, e.g. `(term: 2, log: [1, (2, "x=1")], commit: 1)`.
-/// If the server's copy of an entry has no command, it gets the one from `list_commands_by_topic`.
+/// If the server's copy of an entry has no command, it gets the one from `all_commands`.
 fn format_server_as_ron(
     server: &Server,
     vote: Option<NodeId>,

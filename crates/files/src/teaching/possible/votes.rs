@@ -7,18 +7,16 @@
 //! of all earlier terms. The votes are only added if they are needed, so that all other typed logs
 //! keep their trace hashes.
 
-use std::sync::Arc;
-
 use raft_consensus::types::{LogIndex, NodeId, Term};
 use raft_simulator::explain::phrases::choose_form;
-use raft_simulator::playground::{ClusterView, MachineVtable};
+use raft_simulator::playground::MachineVtable;
 
 use super::log::Entry;
 use super::obstacle::find_obstacle;
 use super::past::find_history;
 use super::state::{Server, State};
 use super::{SearchBudget, plain_state, restore_world};
-use crate::language::typed_logs::LogTableLabels;
+use crate::language::typed_logs::TypedLogs;
 use crate::save::edit::{EditedServer, edited, edited_with_vote};
 use crate::save::{Save, SaveError};
 
@@ -187,6 +185,16 @@ fn find_votes_of_typed_start(state: &State) -> Option<ImpliedVotes> {
     (!has_other_vote).then_some(votes)
 }
 
+/// Gives the typed logs of a file the terms and the votes that they get on the screen.
+pub(crate) fn fill_in_terms_and_votes(logs: &mut TypedLogs) {
+    let state = State::from_typed_logs(logs.clone());
+    let votes = find_implied_votes(&state);
+    for (position, (row, server)) in logs.rows.iter_mut().zip(&state.servers).enumerate() {
+        row.term = Some(server.term);
+        row.vote = votes.as_ref().and_then(|votes| votes.vote_at(position));
+    }
+}
+
 impl State {
     /// Says which votes the logs of `state` start with, e.g.
     /// `Term 2 has had a leader, so S2 S3 start with a vote for S2.`
@@ -201,10 +209,7 @@ impl State {
         )))
     }
 
-    /// Makes the cluster start with the votes that its logs imply.
-    ///
-    /// Files keep their start without votes, because grades and slides depend on it. For them, use
-    /// [`Save::warn_about_missing_votes`].
+    /// Makes the cluster start with the votes that its logs imply. The clusters of quizzes have none.
     #[must_use]
     pub fn with_implied_votes(self) -> Self {
         Self {
@@ -240,11 +245,6 @@ impl Save {
             None => Ok(edited_save),
         }
     }
-
-    /// Returns a warning for the author if a server can win a used term in the start of a file.
-    pub fn warn_about_missing_votes(&self, labels: Option<&LogTableLabels>) -> Option<String> {
-        describe_missing_votes(&restore_world(self).ok()?.snapshot(), labels)
-    }
 }
 
 /// Returns the state of a saved cluster, or `None` if typed logs can't describe it.
@@ -277,66 +277,4 @@ fn replace_votes(
         save = edited_with_vote(&save, &unchanged_server, vote, vtable)?;
     }
     Ok(save)
-}
-
-/// Like [`warn_about_missing_votes`], for a cluster that has just started. The text ends with logs
-/// that need no votes, e.g. ``Type the logs as `1 t2 / 1 2 t2 / 1 t2` ``.
-pub(crate) fn describe_missing_votes(
-    cluster: &ClusterView,
-    labels: Option<&LogTableLabels>,
-) -> Option<String> {
-    let state = plain_state(cluster)
-        .ok()?
-        .with_labels(labels.cloned().unwrap_or_default());
-    let votes = find_implied_votes(&state)?;
-    let term = votes.term;
-
-    let winners = state.format_names(find_second_winners(&state, term));
-    let problem = state.named(&format!(
-        "{winners} may become a second leader of term {term} and violate safety, because this start has no votes."
-    ));
-
-    // A stale leader is usually the point of such logs, so try to keep it.
-    let has_stale_leader = state
-        .servers
-        .iter()
-        .any(|server| server.leads && server.term < term);
-    let mut repaired = raise_second_winners(&state, term);
-    if has_stale_leader {
-        let replicated = replicate_to_voters(&state, &votes);
-        if find_obstacle(&replicated).is_none() && find_second_winners(&replicated, term).is_empty() {
-            repaired = replicated;
-        }
-    }
-    Some(format!("{problem} Type the logs as `{repaired:#}`"))
-}
-
-/// Returns `state` in which each server that could win `term` is a follower in that term.
-fn raise_second_winners(state: &State, term: u64) -> State {
-    let mut raised = state.clone();
-    for position in find_second_winners(state, term) {
-        raised.servers[position].term = term;
-        raised.servers[position].leads = false;
-    }
-    raised
-}
-
-/// Returns `state` in which the voters have the log of their leader, with an entry of its term.
-/// They then refuse each candidate from an earlier term.
-fn replicate_to_voters(state: &State, votes: &ImpliedVotes) -> State {
-    let mut leader_log = state
-        .leader_logs_by_term()
-        .remove(&votes.term)
-        .unwrap_or_default();
-    if !leader_log.has_entry_of_term(votes.term) {
-        leader_log = leader_log.with_appended_entries(votes.term, 1);
-    }
-
-    let commands = Arc::new(state.collect_commands());
-    let mut replicated = state.clone();
-    for position in &votes.voters {
-        replicated.servers[*position].log = leader_log.clone();
-        replicated.servers[*position].commands = Arc::clone(&commands);
-    }
-    replicated
 }

@@ -26,6 +26,7 @@ use super::{
     AuthorFinding, CompiledLecture, LECTURE_BYTES_MAX, LINES_MAX, LectureCompileHost, PARTS_MAX,
     REPORTED_MISTAKES_LIMIT, SLIDES_MAX, SlideContentProblem,
 };
+use crate::language::LineReading;
 use crate::rehearsal::{EVENTS_MAX, Rehearsal};
 use crate::save::SavedRun;
 use crate::save::scalar::brief;
@@ -34,6 +35,7 @@ use crate::teaching::homework::referee::TaskLimitEnforcer;
 /// Builds a lecture element by element, and plays each command block when it reaches it.
 pub(super) struct LectureCompiler<'a, M = KeyValue> {
     host: &'a dyn LectureCompileHost,
+    reading: LineReading,
     /// The finished parts, and the findings so far.
     lecture: CompiledLecture,
     pub(super) cluster: LectureClusterState<M>,
@@ -60,7 +62,12 @@ pub(super) struct LectureClusterState<M = KeyValue> {
 }
 
 impl LectureClusterState {
-    fn new(recipe: RunRecipe, run: SavedRun, event_budget: u64) -> Result<Self, String> {
+    fn new(
+        recipe: RunRecipe,
+        run: SavedRun,
+        event_budget: u64,
+        reading: LineReading,
+    ) -> Result<Self, String> {
         let mut save = run.save;
         let labels = run.labels;
         let server_names = labels.clone().unwrap_or_default().names;
@@ -77,6 +84,7 @@ impl LectureClusterState {
             initial_state: Arc::new(InitialClusterState { save, labels }),
             rehearsal: rehearsal
                 .with_server_names(server_names)
+                .with_reading(reading)
                 .with_event_budget(event_budget),
             is_story: false,
             has_failed_wait: false,
@@ -98,10 +106,12 @@ impl LectureClusterState {
 pub(super) fn compile_lecture(
     text: &str,
     default_title: &str,
+    reading: LineReading,
     host: &dyn LectureCompileHost,
 ) -> CompiledLecture {
     let mut lecture = CompiledLecture {
         title: sanitize_line(default_title),
+        matches_all_stamps: true,
         ..CompiledLecture::default()
     };
     if text.len() as u64 > LECTURE_BYTES_MAX {
@@ -118,7 +128,7 @@ pub(super) fn compile_lecture(
     if let Some(limit_mistake) = find_exceeded_limit(&markdown) {
         lecture.findings.push(limit_mistake);
     } else if !has_markdown_mistake {
-        let mut compiler = LectureCompiler::new(lecture, host);
+        let mut compiler = LectureCompiler::new(lecture, reading, host);
         if let Some(title) = markdown.title {
             compiler.set_front_matter_title(title);
         }
@@ -184,15 +194,16 @@ fn find_exceeded_limit(markdown: &ParsedMarkdown) -> Option<AuthorFinding> {
 
 impl<'a> LectureCompiler<'a> {
     /// Creates a compiler that adds to `lecture`, and starts with the default cluster.
-    fn new(lecture: CompiledLecture, host: &'a dyn LectureCompileHost) -> Self {
+    fn new(lecture: CompiledLecture, reading: LineReading, host: &'a dyn LectureCompileHost) -> Self {
         let recipe = RunRecipe::default();
         let cluster = recipe
             .build_cluster()
-            .and_then(|run| LectureClusterState::new(recipe, run, EVENTS_MAX))
+            .and_then(|run| LectureClusterState::new(recipe, run, EVENTS_MAX, reading))
             .expect("five new servers start");
 
         Self {
             host,
+            reading,
             cluster,
             draft: LecturePartDraft::new(lecture.title.clone()),
             lecture,
@@ -322,6 +333,7 @@ impl LectureCompiler<'_> {
         }
 
         let actual = CommandBlockChecksum::new(self.cluster.lines_hash, &self.cluster.rehearsal.snapshot());
+        self.lecture.matches_all_stamps &= actual == recorded;
         if actual.contradicts(recorded) {
             let finding = AuthorFinding::from_content_problem(SlideContentProblem::Shifted, line, REMARK);
             self.lecture.findings.push(finding);
@@ -340,7 +352,7 @@ impl LectureCompiler<'_> {
         is_story: bool,
     ) -> Result<(), String> {
         let remaining_budget = self.cluster.rehearsal.remaining_event_budget();
-        self.cluster = LectureClusterState::new(recipe, run, remaining_budget)?;
+        self.cluster = LectureClusterState::new(recipe, run, remaining_budget, self.reading)?;
         self.cluster.is_story = is_story;
         Ok(())
     }

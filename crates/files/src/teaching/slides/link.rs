@@ -3,21 +3,31 @@
 
 use std::fmt;
 
+use crate::language::LineReading;
 use crate::save::share::{SHARE_PREFIX, ShareError, decode_share_code, encode_share_code};
 
-/// The prefix of a lecture's share code. Earlier releases ask for an upgrade when they see it.
-const LECTURE_PREFIX: &str = "rp2.";
+/// Returns the prefix of a lecture's share code, which says how its lines are read. A release that
+/// doesn't know a prefix asks for an upgrade.
+const fn select_prefix(reading: LineReading) -> &'static str {
+    match reading {
+        LineReading::Current => "rp3.",
+        LineReading::Former => "rp2.",
+    }
+}
 
 /// Encodes a whole Markdown lecture, with its speaker notes. For a code that others get, use
 /// `encode_for_students`.
-pub fn pack_lecture(text: &str) -> Result<String, ShareError> {
-    encode_share_code(LECTURE_PREFIX, text)
+pub fn pack_lecture(text: &str, reading: LineReading) -> Result<String, ShareError> {
+    encode_share_code(select_prefix(reading), text)
 }
 
-/// Decodes a Markdown lecture from a share code. Returns `None` for other kinds of code.
-pub fn unpack_lecture(code: &str) -> Option<Result<String, ShareError>> {
-    let is_lecture = code.contains(LECTURE_PREFIX) && !code.contains(SHARE_PREFIX);
-    is_lecture.then(|| decode_share_code(LECTURE_PREFIX, code))
+/// Decodes a Markdown lecture and its reading from a share code. Returns `None` for other kinds of
+/// code.
+pub fn unpack_lecture(code: &str) -> Option<Result<(String, LineReading), ShareError>> {
+    let reading = [LineReading::Current, LineReading::Former]
+        .into_iter()
+        .find(|reading| code.contains(select_prefix(*reading)) && !code.contains(SHARE_PREFIX))?;
+    Some(decode_share_code(select_prefix(reading), code).map(|text| (text, reading)))
 }
 
 /// A position in a lecture, as a link names it: `3.2`, or `3.2a` after that slide has played.

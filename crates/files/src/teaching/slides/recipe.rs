@@ -87,15 +87,6 @@ impl RunRecipe {
 
     /// Returns a `nodes` or `logs` recipe that reproduces `save` exactly, if there is one.
     pub(super) fn infer_from_save(save: &Save, labels: Option<&LogTableLabels>) -> Option<Self> {
-        Self::infer_with_logs(save, labels, |state| state)
-    }
-
-    /// Like [`infer_from_save`](Self::infer_from_save), with a change to the typed logs.
-    fn infer_with_logs(
-        save: &Save,
-        labels: Option<&LogTableLabels>,
-        adjust_logs: fn(State) -> State,
-    ) -> Option<Self> {
         // A recipe can't express scheduled commands.
         if !save.then.is_empty() {
             return None;
@@ -111,7 +102,7 @@ impl RunRecipe {
             // Print and parse the logs, to keep only what a `logs` line can express.
             let state = state.with_labels(labels.cloned().unwrap_or_default());
             if let Ok(reparsed_state) = format!("{state:#}").parse() {
-                origins.push(ClusterOrigin::Logs(adjust_logs(reparsed_state)));
+                origins.push(ClusterOrigin::Logs(State::with_implied_votes(reparsed_state)));
             }
         }
 
@@ -218,9 +209,9 @@ pub fn reseed_initial_cluster(
 ) -> Result<Save, String> {
     let mut recipe = match scene_name {
         Some(name) => RunRecipe::from(ClusterOrigin::Scene(name)),
-        None => RunRecipe::infer_from_save(&start, labels)
-            .or_else(|| RunRecipe::infer_with_logs(&start, labels, State::with_implied_votes))
-            .unwrap_or_else(|| RunRecipe::from_unnamed_save(start)),
+        None => {
+            RunRecipe::infer_from_save(&start, labels).unwrap_or_else(|| RunRecipe::from_unnamed_save(start))
+        }
     };
     recipe.seed = Some(seed);
     Ok(recipe.build_cluster()?.save)

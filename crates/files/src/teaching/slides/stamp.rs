@@ -1,8 +1,8 @@
 //! The `# recorded` comment, or stamp, which detects that a later release plays a block differently.
 //!
 //! A condition such as `until S2 leads` keeps its meaning if the simulator changes, but a time does
-//! not. So a block that waits for a time records the state that it must reach. An author who edits
-//! the commands wants another state, so the stamp is valid only for the recorded commands.
+//! not. So each recorded block has the state that it must reach. An author who edits the commands
+//! wants another state, so the stamp is valid only for the recorded commands.
 
 use std::fmt;
 
@@ -12,6 +12,16 @@ use super::markdown::CommandBlockLine;
 use crate::save::Fingerprint;
 
 const STAMP_PREFIX: &str = "# recorded ";
+/// The end of a stamp whose lines were written for the current reading. Without it, a doubtful line
+/// that an author adds to a new recording would switch the lecture to the former reading.
+const CURRENT_READING_SUFFIX: &str = "-2";
+
+/// True if `text` has a stamp that 0.1.10 or an earlier release has written.
+pub(super) fn has_former_stamp(text: &str) -> bool {
+    text.lines().any(|line| {
+        CommandBlockChecksum::parse(line).is_some() && !line.trim_end().ends_with(CURRENT_READING_SUFFIX)
+    })
+}
 
 /// A running hash of all command lines since a cluster started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,6 +55,7 @@ impl CommandBlockChecksum {
     /// Parses a line such as `# recorded 1a2b3c4d-5e6f7a8b`. Returns `None` for any other line.
     pub(super) fn parse(line: &str) -> Option<Self> {
         let hashes = line.trim().strip_prefix(STAMP_PREFIX)?;
+        let hashes = hashes.strip_suffix(CURRENT_READING_SUFFIX).unwrap_or(hashes);
         let (lines_hex, state_hex) = hashes.split_once('-')?;
         Some(Self {
             lines_hash: CommandLinesHash(u64::from_str_radix(lines_hex, 16).ok()?),
@@ -59,11 +70,11 @@ impl CommandBlockChecksum {
 }
 
 impl fmt::Display for CommandBlockChecksum {
-    /// Writes e.g. `# recorded 1a2b3c4d-5e6f7a8b`.
+    /// Writes e.g. `# recorded 1a2b3c4d-5e6f7a8b-2`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             formatter,
-            "{STAMP_PREFIX}{:08x}-{:08x}",
+            "{STAMP_PREFIX}{:08x}-{:08x}{CURRENT_READING_SUFFIX}",
             self.lines_hash.0, self.state_hash
         )
     }

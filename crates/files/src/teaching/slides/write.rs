@@ -266,18 +266,15 @@ impl LectureWriter {
         let commands = all_commands
             .get(self.written_command_count..end.commands)
             .unwrap_or_default();
-        let has_timed_wait = self.replay_and_write_commands(commands, end)?;
+        self.replay_and_write_commands(commands, end)?;
         self.written_command_count = self.written_command_count.max(end.commands);
 
         // Hash the lines as the compiler will see them after parsing.
         let parsed_lines = extract_numbered_commands(&self.block_lines.join("\n"), 1);
         self.lines_hash.add_lines(&parsed_lines);
-        if has_timed_wait {
+        if !self.block_lines.is_empty() {
             let stamp = CommandBlockChecksum::new(self.lines_hash, &self.rehearsal.snapshot());
             self.block_lines.push(stamp.to_string());
-        }
-
-        if !self.block_lines.is_empty() {
             self.sections
                 .push(format!("```raft\n{}\n```", self.block_lines.join("\n")));
             self.block_lines.clear();
@@ -286,14 +283,11 @@ impl LectureWriter {
     }
 
     /// Replays `commands`, runs on to `end`, and writes the lines that do the same.
-    ///
-    /// Returns true if any of those lines waits for a time or a number of events.
     fn replay_and_write_commands(
         &mut self,
         commands: &[TimedCommand],
         end: Moment,
-    ) -> Result<bool, RehearsalError> {
-        let mut has_timed_wait = false;
+    ) -> Result<(), RehearsalError> {
         let mut previous_command: Option<&Command> = None;
 
         for timed in commands {
@@ -301,7 +295,7 @@ impl LectureWriter {
             let kind = CommandKind::of(&timed.command);
             let would_settle =
                 previous_command.is_some_and(|previous| must_finish_before_next(previous, kind));
-            has_timed_wait |= self.run_and_write_wait_lines(timed.at, timed.after, would_settle)?;
+            self.run_and_write_wait_lines(timed.at, timed.after, would_settle)?;
 
             self.block_lines
                 .push(self.rehearsal.format_command_line(&timed.command));
@@ -311,31 +305,24 @@ impl LectureWriter {
 
         // At the end of a block, a lecture would let all its commands take effect.
         let would_settle = !commands.is_empty();
-        has_timed_wait |= self.run_and_write_wait_lines(end.at, end.after, would_settle)?;
-        Ok(has_timed_wait)
+        self.run_and_write_wait_lines(end.at, end.after, would_settle)
     }
 
     /// Runs up to `time` and the first `events_at_time` events there, and writes the lines that do
     /// the same. `would_settle` says that a lecture would let time run here by itself.
-    ///
-    /// Returns true if the lines wait for a time or a number of events, and not for a condition.
     fn run_and_write_wait_lines(
         &mut self,
         time: VirtualTime,
         events_at_time: u32,
         would_settle: bool,
-    ) -> Result<bool, RehearsalError> {
+    ) -> Result<(), RehearsalError> {
         let wait_lines = outcome::run_and_describe_wait(&mut self.rehearsal, time, events_at_time)?;
         if wait_lines.is_empty() && would_settle {
             self.block_lines.push(ZERO_WAIT.to_string());
         }
-
-        let has_timed_wait = wait_lines
-            .iter()
-            .any(|line| !matches!(line.command, WaitCommand::Until(_)));
         self.block_lines
             .extend(wait_lines.into_iter().map(|line| line.text));
-        Ok(has_timed_wait)
+        Ok(())
     }
 }
 

@@ -1,6 +1,7 @@
 //! The small dialogs for a proposal, a partition, a link and the filter of the Story.
 
 use raft_consensus::types::NodeId;
+use raft_play_files::language::correct_typed_request;
 use raft_simulator::playground::Command;
 
 use super::{commands, links};
@@ -16,7 +17,7 @@ pub(crate) fn confirm_proposal<W: Playable>(cx: &mut Workspace<W>, text: String)
         to: None,
         command: text,
     };
-    if let Err(error) = cx.command_scope().correct_typed_request(&mut proposal) {
+    if let Err(error) = correct_typed_request(&mut proposal, &cx.command_scope().parse_context()) {
         return cx.show_error(error);
     }
     let Command::Propose { to, command } = proposal else {

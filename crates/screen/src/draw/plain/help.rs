@@ -83,7 +83,7 @@ pub(crate) fn print_help(query: Option<&str>, scope: &CommandScope<'_>, out: &mu
 
 /// Prints a table of the commands that a first session needs.
 fn print_basic_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
-    out.push_text("After each command, time runs until the cluster has settled, for up to 2 s.");
+    out.push_text("Time runs after each line, for up to 2 s. After `pause`, it runs as in a script.");
 
     // The example of a write depends on the state machine.
     let write_command = format!("write {}", (scope.machine_vtable.example)(1));

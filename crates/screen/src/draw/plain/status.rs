@@ -223,7 +223,7 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         cluster,
         selected: None,
         disks: frame.disk_overrides,
-        names: ServerNameResolver::for_screen(names),
+        names: ServerNameResolver::new(names),
         machine_vtable: frame.story.machine_vtable(),
     };
     print_list("Settings", format_changed_settings(&context), ", ");

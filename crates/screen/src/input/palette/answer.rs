@@ -1,17 +1,14 @@
 //! Feedback on a typed line: its canonical form, or the command that a newcomer may have meant.
 
-use raft_consensus::types::NodeId;
 use raft_play_files::language::{CanonicalLine, split_command_and_arguments};
 use raft_play_syntax::spelling::normalize_name;
 use raft_simulator::playground::NodeView;
 
 use super::commands::PaletteCommand;
 use super::lookup::identify_command;
-use super::request_hints::explain_surprising_request;
 use super::{
     CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_and_complete_line, split_command_line,
 };
-use crate::state::action::Action;
 use crate::state::view::PaletteRow;
 
 /// The remarks to show after a typed line has run, depending on its outcome.
@@ -28,12 +25,11 @@ pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) ->
     let Ok((command, line)) = identify_command(typed, scope) else {
         return CommandFeedback::default();
     };
-    let ResolvedPaletteLine::Runnable(row, typed_line) = resolve_and_complete_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, _) = resolve_and_complete_line(typed, scope) else {
         return CommandFeedback::default();
     };
 
-    let mut success_remark =
-        explain_surprising_effect(&normalize_first_word(typed), &line, &typed_line.action, scope);
+    let mut success_remark = explain_surprising_effect(&normalize_first_word(typed), &line, scope);
     if success_remark.is_none() && is_reworded(command, &line, scope) {
         let colon = scope.command_prefix;
         success_remark = Some(format!("That was {colon}{}", line_to_show(command, &row)));
@@ -64,15 +60,12 @@ fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) 
 /// Returns `None` if the line is invalid, or if it does exactly what it says.
 pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
     let (command, line) = identify_command(typed, scope).ok()?;
-    let ResolvedPaletteLine::Runnable(row, typed_line) = resolve_and_complete_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, _) = resolve_and_complete_line(typed, scope) else {
         return None;
     };
 
     if needs_full_screen(command.name) {
         return Some(format!("{} needs the full screen", command.name));
-    }
-    if command.name == "propose" && line.arguments.contains(';') {
-        return Some("this is one write, because ; does not end a command".to_owned());
     }
 
     let first_word = normalize_first_word(typed);
@@ -82,7 +75,7 @@ pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> 
     let is_surprising = !is_name_or_alias
         || is_reworded(command, &line, scope)
         || has_implicit_server
-        || explain_surprising_effect(&first_word, &line, &typed_line.action, scope).is_some();
+        || explain_surprising_effect(&first_word, &line, scope).is_some();
 
     is_surprising.then(|| format!("{}: {}", line_to_show(command, &row), row.explanation))
 }
@@ -116,16 +109,9 @@ fn line_to_show<'a>(command: &PaletteCommand, row: &'a PaletteRow) -> &'a str {
 fn explain_surprising_effect(
     first_word: &str,
     line: &CanonicalLine,
-    action: &Action,
     scope: &CommandScope<'_>,
 ) -> Option<String> {
     let arguments = line.arguments.as_str();
-    if let Ok(server) = scope.parse_server(arguments)
-        && let Some(explanation) = explain_surprising_server_argument(first_word, line, server, scope)
-    {
-        return Some(explanation);
-    }
-
     let colon = scope.command_prefix;
     match line.name {
         "crash" if first_word == "stop" && arguments.is_empty() => Some(format!(
@@ -140,65 +126,16 @@ fn explain_surprising_effect(
         "wait" if arguments.parse::<f64>().is_ok() => Some(format!(
             "That waited for {arguments} seconds. For milliseconds, type {colon}wait {arguments}ms"
         )),
-        "propose" | "read" => explain_surprising_request(action, scope),
+        "readdress" if first_word == "move" => Some(format!(
+            "That gave the server a new address. {colon}transfer moves the leadership"
+        )),
+        "join" => {
+            let server = scope.parse_server(arguments).ok()?;
+            let (name, argument) = (scope.names.of(server), scope.format_server_argument(server));
+            Some(format!(
+                "That added a new server through {name}. To reconnect {name}, type {colon}heal {argument}"
+            ))
+        }
         _ => None,
     }
-}
-
-/// Explains a line whose argument can be read as `server`, if the user probably meant another
-/// command for that server.
-///
-/// Returns e.g. `That began a new cluster. To select S2, type :undo and :node 2` for `server 2`.
-fn explain_surprising_server_argument(
-    first_word: &str,
-    line: &CanonicalLine,
-    server: NodeId,
-    scope: &CommandScope<'_>,
-) -> Option<String> {
-    let typed_argument = &line.arguments;
-    let name = scope.names.of(server);
-    let server_argument = scope.format_server_argument(server);
-
-    let colon = scope.command_prefix;
-    let undo_and = |command: &str| format!("type {colon}undo and {colon}{command} {server_argument}");
-
-    // Only a bare number can also be an amount.
-    let is_number = typed_argument.parse::<u64>().is_ok();
-    let explanation = match line.name {
-        "election-timeout" if is_number => format!(
-            "That set all election timeouts to {typed_argument} ms. To let {name} time out, {}",
-            undo_and("elect")
-        ),
-        "heartbeat" if is_number => format!(
-            "That set the time between heartbeats to {typed_argument} ms. To let {name}'s timer expire, {}",
-            undo_and("fire-timer")
-        ),
-        "disk" if is_number => format!(
-            "That made all disks take {typed_argument} ms. To look at {name}'s disk, {}, then {colon}tab disk",
-            undo_and("node")
-        ),
-        "nodes" if first_word == "server" => {
-            format!("That began a new cluster. To select {name}, {}", undo_and("node"))
-        }
-        "logs" if is_number => format!(
-            "That began a new cluster with the log `{typed_argument}`. To see {name}'s log, {}",
-            undo_and("node")
-        ),
-        "reconfigure" if first_word == "voter" => format!(
-            "That asked to remove all voters but {name}. To add {name} to the voters, {}",
-            undo_and("promote")
-        ),
-        "reconfigure" if first_word != "reconfigure" => format!(
-            "That asked to remove all voters but {name}. To let {name} ask for votes, {}",
-            undo_and("elect")
-        ),
-        "join" if !typed_argument.is_empty() => format!(
-            "That added a new server through {name}. To reconnect {name}, type {colon}heal {server_argument}"
-        ),
-        "readdress" if first_word == "move" => {
-            format!("That gave {name} a new address. {colon}transfer moves the leadership")
-        }
-        _ => return None,
-    };
-    Some(explanation)
 }

@@ -168,7 +168,7 @@ impl PaletteCommand {
         match self.parser {
             CommandParser::Action(parse) => parse(arguments, scope),
             CommandParser::Cluster(spec) => {
-                let mut parsed = spec.parse_and_normalize(arguments, &scope.parse_context())?;
+                let parsed = spec.parse_and_normalize(arguments, &scope.parse_context())?;
 
                 // Rewording can yield arguments for the screen: `heal everything` is `heal all`.
                 if let Some(reworded_line) = &parsed.reworded
@@ -178,9 +178,6 @@ impl PaletteCommand {
                     return result;
                 }
 
-                for command in &mut parsed.commands {
-                    scope.correct_typed_request(command)?;
-                }
                 Ok(commands_to_action(parsed.commands))
             }
         }
@@ -280,7 +277,7 @@ fn find_by_main_name(name: &str) -> Option<&'static PaletteCommand> {
 }
 
 /// The commands that a first lab needs.
-const COMMON_COMMANDS: [&str; 9] = [
+pub(super) const COMMON_COMMANDS: [&str; 9] = [
     "propose",
     "read",
     "crash",
@@ -291,6 +288,10 @@ const COMMON_COMMANDS: [&str; 9] = [
     "save",
     "open",
 ];
+
+/// The commands that few users need. The list of all commands has only their names.
+pub(super) const SPECIALIST_COMMANDS: &str = "tear fire-timer tie-timers spread-timers propose-in close-session straggling \
+    finish-write finish-snapshot gossip-now batch uncommitted-limit chunk autopromote reroute gossip lose-route readdress";
 
 /// Returns the rows to list while nothing is typed: one command for the selected server, the common
 /// commands, and a row that leads to all others.

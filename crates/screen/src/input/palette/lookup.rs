@@ -1,8 +1,7 @@
 //! The vocabulary of the screen: its commands, and the synonyms that only it has.
 
 use raft_play_files::language::{
-    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, split_at_prepositions,
-    unclear_phrase,
+    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, LineReading, means, unclear_phrase,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::shipped_names;
@@ -77,6 +76,10 @@ static SYNONYMS: &[CommandSynonym] = &[
     means("commands", "help commands"),
     means("bye|wq|logout", "quit"),
     unclear_phrase(
+        "show X",
+        "`status` shows all servers, `node 3` one server with its log, and `messages` those in flight",
+    ),
+    unclear_phrase(
         "clear",
         "`heal all` ends all faults, and `nodes 5` begins a new cluster",
     ),
@@ -91,6 +94,7 @@ pub(super) fn build_vocabulary(vtable: &'static MachineVtable) -> CommandVocabul
         synonyms: SYNONYMS,
         reserved_names: &[],
         machine_vtable: vtable,
+        reading: LineReading::Current,
     }
 }
 
@@ -152,36 +156,23 @@ pub(crate) fn canonicalize_line(
         Ok(line) => Ok(line),
         // The name of an included scene opens that scene.
         Err(_) if shipped_names().any(|name| name == trimmed) => Ok(translate_to("open", trimmed)),
-        Err(error) => resolve_request_with_server(trimmed, scope)
-            .ok_or_else(|| format_lookup_error(error, advice, scope.machine_vtable)),
+        Err(error) => Err(format_lookup_error(error, advice, scope.machine_vtable)),
     }
-}
-
-/// Resolves a synonym of a request that ends with its server: `append x 1 at S3` becomes
-/// `propose append x 1 at S3`.
-fn resolve_request_with_server(typed: &str, scope: &CommandScope<'_>) -> Option<CanonicalLine> {
-    if !scope.corrects_requests() {
-        return None;
-    }
-
-    let vocabulary = build_vocabulary(scope.machine_vtable);
-    for (request, server) in split_at_prepositions(typed) {
-        if let Ok(mut line) = vocabulary.resolve_line(request)
-            && ["propose", "read"].contains(&line.name)
-            && scope.parse_server(server).is_ok()
-        {
-            line.arguments = format!("{} at {server}", line.arguments);
-            return Some(line);
-        }
-    }
-    None
 }
 
 /// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lecture file.
 ///
 /// `advice` is appended to the error for an unknown command.
-pub(crate) fn canonicalize_line_without_scope(typed: &str, advice: &str) -> Result<CanonicalLine, String> {
-    let line = build_vocabulary(MachineVtable::key_value()).resolve_line(typed);
+pub(crate) fn canonicalize_line_without_scope(
+    typed: &str,
+    reading: LineReading,
+    advice: &str,
+) -> Result<CanonicalLine, String> {
+    let vocabulary = CommandVocabulary {
+        reading,
+        ..build_vocabulary(MachineVtable::key_value())
+    };
+    let line = vocabulary.resolve_line(typed);
     line.map_err(|error| format_lookup_error(error, advice, MachineVtable::key_value()))
 }
 
@@ -217,6 +208,7 @@ fn format_lookup_error(error: CommandLookupError, advice: &str, vtable: &'static
         }
         CommandLookupError::Ambiguous { .. }
         | CommandLookupError::Unclear(_)
+        | CommandLookupError::Doubtful(_)
         | CommandLookupError::OtherMachine(_) => error.to_string(),
     }
 }

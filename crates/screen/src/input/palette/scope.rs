@@ -1,8 +1,8 @@
 //! The state of the screen that a command can depend on.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver, correct_typed_request};
-use raft_simulator::playground::{ClusterView, Command, MachineVtable, ServerNames};
+use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver};
+use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
 
 use super::commands::{PaletteCommand, iter_commands};
 use crate::cluster::position::HistoryPosition;
@@ -23,8 +23,6 @@ pub(crate) struct CommandScope<'a> {
     /// The names of the servers, as the screen shows them.
     pub(crate) names: &'a ServerNames,
     pub(crate) machine_vtable: &'static MachineVtable,
-    /// True if a write must keep its text, as in a file. That holds for the lines of `--do`.
-    pub(crate) keeps_text_of_writes: bool,
     pub(crate) command_prefix: CommandPrefix,
 }
 
@@ -38,23 +36,9 @@ impl<'a> CommandScope<'a> {
             cluster: self.cluster,
             selected: self.selected,
             disks: &NO_DISK_OVERRIDES,
-            names: ServerNameResolver::for_screen(self.names),
+            names: ServerNameResolver::new(self.names),
             machine_vtable: self.machine_vtable,
         }
-    }
-
-    /// True if a request may have spaces around its `=`, and may end with its server.
-    pub(super) fn corrects_requests(&self) -> bool {
-        // A custom state machine may give such texts a meaning.
-        !self.keeps_text_of_writes && !self.machine_vtable.is_custom_machine()
-    }
-
-    /// Corrects a request such as `x = 1` or `x=1 at S3`, which the store would reject.
-    pub(crate) fn correct_typed_request(&self, command: &mut Command) -> Result<(), String> {
-        if !self.corrects_requests() {
-            return Ok(());
-        }
-        correct_typed_request(command, &self.parse_context())
     }
 
     /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its custom name.

@@ -8,7 +8,7 @@ use raft_play_files::teaching::search::{
 };
 use raft_simulator::playground::MachineVtable;
 
-use super::commands::{PaletteCommand, TOPICS};
+use super::commands::{COMMON_COMMANDS, PaletteCommand, SPECIALIST_COMMANDS, TOPICS};
 use super::lookup::build_vocabulary;
 use super::scope::CommandScope;
 use super::{command_name, list_command_rows, strip_placeholders, usage_row};
@@ -349,8 +349,9 @@ pub(crate) fn is_command_list_query(query: &str) -> bool {
         .eq_ignore_ascii_case(ALL_COMMANDS_QUERY)
 }
 
-/// Returns all available commands as rows of the help. Each topic starts with a heading, which is a
-/// row without an explanation.
+/// Returns all available commands as rows of the help: the common ones, the others by topic, and
+/// the names of the specialist ones. Each group starts with a heading, which is a row without an
+/// explanation.
 pub(crate) fn list_commands_by_topic(scope: &CommandScope<'_>) -> Vec<KeyHint> {
     let new_hint = |label, explanation| KeyHint {
         keys: label,
@@ -358,8 +359,24 @@ pub(crate) fn list_commands_by_topic(scope: &CommandScope<'_>) -> Vec<KeyHint> {
         group: KeyGroup::Rest,
     };
 
+    let (specialist_commands, mut commands): (Vec<_>, Vec<_>) =
+        list_available_commands(scope).into_iter().partition(|available| {
+            SPECIALIST_COMMANDS
+                .split(' ')
+                .any(|name| name == available.command.name)
+        });
+    let rank = |available: &AvailableCommand| {
+        COMMON_COMMANDS
+            .iter()
+            .position(|name| *name == available.command.name)
+    };
+    for available in commands.iter_mut().filter(|available| rank(available).is_some()) {
+        available.topic = "Begin with these";
+    }
+    commands.sort_by_key(|available| rank(available).unwrap_or(usize::MAX));
+
     let mut hints = Vec::new();
-    for same_topic in list_available_commands(scope).chunk_by(|left, right| left.topic == right.topic) {
+    for same_topic in commands.chunk_by(|left, right| left.topic == right.topic) {
         let heading = same_topic[0].topic;
         hints.push(new_hint(heading.to_owned(), String::new()));
 
@@ -367,6 +384,15 @@ pub(crate) fn list_commands_by_topic(scope: &CommandScope<'_>) -> Vec<KeyHint> {
             let row = usage_row(available.command, scope.machine_vtable);
             hints.push(new_hint(format!(":{}", row.words), row.explanation));
         }
+    }
+
+    if !specialist_commands.is_empty() {
+        hints.push(new_hint("For specialists".to_owned(), String::new()));
+    }
+    for (index, row) in specialist_commands.chunks(3).enumerate() {
+        let names: Vec<&str> = row.iter().map(|available| available.command.name).collect();
+        let label = if index == 0 { ":help NAME" } else { "" };
+        hints.push(new_hint(label.to_owned(), names.join(", ")));
     }
     hints
 }

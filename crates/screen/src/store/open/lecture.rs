@@ -1,5 +1,6 @@
 //! Turns a list of scenes, a Markdown lecture or a save with bookmarks into slides.
 
+use raft_play_files::language::LineReading;
 use raft_play_files::teaching::lecture::{Lecture, LectureScene};
 use raft_play_files::teaching::slides::{
     AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem,
@@ -89,7 +90,10 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         // The saved story of a rule gets the same slides as `without RULE` in Markdown.
         let first_note_waits = opened.notes.first().is_some_and(|note| note.until.is_some());
         if first_note_waits && let Some(rule) = self.find_story_rule(&scene.name) {
-            let compiled = markdown::compile_shared_lecture(&format!("```raft\nwithout {rule}\n```"));
+            let compiled = markdown::compile_shared_lecture(
+                &format!("```raft\nwithout {rule}\n```"),
+                LineReading::Current,
+            );
             return Ok(LecturePart {
                 title,
                 ..into_first_part(compiled)
@@ -130,7 +134,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             LectureOrigin::Name(name) => (name.clone(), self.compile_markdown(name, &file.text)),
             LectureOrigin::Code(_) => (
                 "this lecture".to_owned(),
-                markdown::compile_shared_lecture(&file.text),
+                markdown::compile_shared_lecture(&file.text, file.reading),
             ),
         };
         markdown::require_no_mistakes(&compiled, &name)?;

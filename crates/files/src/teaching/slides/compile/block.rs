@@ -5,8 +5,8 @@ use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
 use crate::language::{
-    ClusterCommandSpec, WaitCommand, find_verb_by_name, parse_count, parse_rule, parse_seed, parse_switch,
-    require_argument, split_command_and_arguments,
+    ClusterCommandSpec, LineReading, WaitCommand, find_verb_by_name, parse_count, parse_rule, parse_seed,
+    parse_switch, require_argument, split_command_and_arguments,
 };
 use crate::lesson::SceneNote;
 use crate::rehearsal::RunSegment;
@@ -14,7 +14,6 @@ use crate::save::scalar::is_unsafe_to_print;
 use crate::save::{self, ron_options};
 use crate::teaching::possible;
 use crate::teaching::possible::State;
-use crate::teaching::possible::votes::describe_missing_votes;
 use crate::teaching::slides::included::build_story_recipe;
 use crate::teaching::slides::markdown::CommandBlockLine;
 use crate::teaching::slides::recipe::{ClusterOrigin, RunRecipe};
@@ -172,7 +171,7 @@ impl LectureCompiler<'_> {
             );
         }
 
-        let canonical = self.host.canonicalize_line(&line.text)?;
+        let canonical = self.host.canonicalize_line(&line.text, self.reading)?;
         let arguments = canonical.arguments.as_str();
         Ok(match canonical.name {
             "nodes" => {
@@ -183,7 +182,11 @@ impl LectureCompiler<'_> {
             "logs" => {
                 let logs = require_argument(arguments)
                     .map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
-                ScriptStatement::Origin(ClusterOrigin::Logs(State::parse_start_of_file(logs)?))
+                let state = State::parse(logs, self.reading)?;
+                ScriptStatement::Origin(ClusterOrigin::Logs(match self.reading {
+                    LineReading::Current => state.with_implied_votes(),
+                    LineReading::Former => state,
+                }))
             }
             "open" => ScriptStatement::Origin(
                 self.resolve_open_argument(require_argument(arguments)?, line.number)?,
@@ -280,20 +283,7 @@ impl LectureCompiler<'_> {
         {
             self.report_remark(first_line.number, warning);
         }
-        if let Some(warning) = self.warn_about_missing_votes() {
-            self.report_remark(first_line.number, warning);
-        }
         ClusterSlideSource::Scene(scene_notes)
-    }
-
-    /// Returns a warning if a server can win a used term in the cluster that has just started.
-    fn warn_about_missing_votes(&mut self) -> Option<String> {
-        let labels = match &self.cluster.recipe.origin {
-            ClusterOrigin::Logs(state) => Some(state.table_labels()),
-            ClusterOrigin::File(_, run) => run.labels.clone(),
-            ClusterOrigin::Nodes(_) | ClusterOrigin::Scene(_) => return None,
-        };
-        describe_missing_votes(&self.cluster.rehearsal.snapshot(), labels.as_ref())
     }
 
     /// Replaces the current cluster with that of `recipe`, and returns the notes of its scene.

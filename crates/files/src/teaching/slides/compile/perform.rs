@@ -3,7 +3,7 @@
 //! To *settle* is to let time run until the commands so far have had their effect.
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::{Inspect, KeyValueCommand};
+use raft_server::machine::Inspect;
 use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
@@ -255,7 +255,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
         for command in commands {
             self.cluster.rehearsal.resume_and_execute(command.clone())?;
-            self.report_command_remarks(line, &command);
+            self.report_refusal(line);
 
             let unsettled = state.unsettled.get_or_insert_with(|| UnsettledCommands {
                 first_line: line.number,
@@ -285,23 +285,11 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         }
     }
 
-    /// Adds remarks if the command that was just executed was refused, or is a suspicious write.
-    fn report_command_remarks(&mut self, line: &CommandBlockLine, command: &Command) {
+    /// Adds a remark if a server has refused the command that was just executed.
+    fn report_refusal(&mut self, line: &CommandBlockLine) {
         // A slide can be about a refusal, so it is no mistake.
         if let Some(refusal) = self.cluster.rehearsal.describe_latest_refusal() {
             self.report_remark(line.number, format!("`{}`: {refusal}", brief(&line.text)));
-        }
-
-        if let Command::Propose { command: write, .. } = command
-            && let Some(warning) = describe_suspicious_write(write)
-        {
-            // The warning is about the key-value store, so it doesn't apply to other state machines.
-            let rehearsal = &mut self.cluster.rehearsal;
-            let is_custom_machine =
-                rehearsal.with_parse_context(|context| context.machine_vtable.is_custom_machine());
-            if !is_custom_machine {
-                self.report_remark(line.number, warning);
-            }
         }
     }
 
@@ -371,17 +359,4 @@ fn replace_server_name_with_id(view_command: String, context: &ParseContext<'_>)
         return format!("node {id}");
     }
     view_command
-}
-
-/// Returns a warning if the key-value store rejects a write, or reads it differently than its
-/// author may expect. For example, `x+=1` sets the key `x+`.
-fn describe_suspicious_write(write: &str) -> Option<String> {
-    match KeyValueCommand::parse(write.as_bytes()) {
-        Ok(KeyValueCommand::Set(key, _)) if key.ends_with(['+', '-', '*', '/']) => Some(format!(
-            "The store can't calculate, so this sets the key `{}`",
-            brief(&key)
-        )),
-        Ok(_) => None,
-        Err(error) => Some(format!("The client gets an error, because {error}")),
-    }
 }

@@ -9,6 +9,7 @@ use raft_simulator::playground::TimedCommand;
 
 use super::block::{ClusterSetup, ParsedCommandBlock, ScriptStatement, ScriptStatements};
 use super::{LectureClusterState, LectureCompiler};
+use crate::language::LineReading;
 use crate::rehearsal::{Rehearsal, RunSegment};
 use crate::teaching::homework::referee::TaskLimitEnforcer;
 use crate::teaching::slides::included::build_story_recipe;
@@ -206,7 +207,7 @@ fn new_script_compiler(findings: Vec<AuthorFinding>, host: &dyn LectureCompileHo
         findings,
         ..CompiledLecture::default()
     };
-    LectureCompiler::new(lecture, host)
+    LectureCompiler::new(lecture, LineReading::Current, host)
 }
 
 impl<'a> LectureCompiler<'a> {
@@ -223,6 +224,7 @@ impl<'a> LectureCompiler<'a> {
                 lines_hash: self.cluster.lines_hash,
             },
             host: self.host,
+            reading: self.reading,
             lecture: self.lecture,
             draft: self.draft,
             view_commands: self.view_commands,

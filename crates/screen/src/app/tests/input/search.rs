@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_files::language::LineReading;
 use raft_play_files::teaching::course::Course;
 use raft_play_files::teaching::search::{SearchTarget, glossary, teaching_articles};
 use raft_play_files::teaching::slides::INCLUDED_MARKDOWN_LECTURES;
@@ -80,8 +81,10 @@ fn every_search_field_gives_the_same_results() {
 
 #[test]
 fn each_passage_links_to_its_source() {
-    let lectures =
-        BTreeMap::from(INCLUDED_MARKDOWN_LECTURES.map(|(name, text)| (name, compile_shared_lecture(text))));
+    let lectures = BTreeMap::from(
+        INCLUDED_MARKDOWN_LECTURES
+            .map(|(name, text)| (name, compile_shared_lecture(text, LineReading::Current))),
+    );
     let course = Course::included();
     let mut defined: Vec<String> = glossary().iter().map(|entry| entry.names.join(", ")).collect();
     defined.extend(Property::ALL.iter().map(|guarantee| guarantee.title().to_owned()));

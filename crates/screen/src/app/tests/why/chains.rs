@@ -28,7 +28,7 @@ fn each_kind_of_outcome_is_traced_to_its_command() {
         &["checkquorum on", "isolate 5", "wait 1s"],
         &["prevote on", "crash 3,4,5", "wait 1s"],
         &["crash 3,4,5", "wait 1s", "restart 3", "wait 1s"],
-        &["timeout 3", "wait 300ms"],
+        &["timeout 3ms", "wait 300ms"],
         &["latency 400", "wait 2s"],
         &["crash 2", "remove 2", "wait 200ms", "restart 2", "wait 1500ms"],
         &["crash 1,2,3", "x=1", "wait 1s"],
@@ -239,7 +239,7 @@ fn the_arrows_step_through_each_event_of_typed_logs() {
 
 #[test]
 fn the_headline_says_why_no_leader_lasts() {
-    let mut keyboard = play_commands(&["timeout 3", "wait 300ms"]);
+    let mut keyboard = play_commands(&["timeout 3ms", "wait 300ms"]);
     let reason = "Elections fail: a timeout of 3 ms is shorter than a round trip";
     assert_eq!(headline_text(&keyboard), format!("No leader. {reason}."));
     assert_eq!(

@@ -387,7 +387,7 @@ fn a_write_is_lost_when_its_last_copy_is_gone() {
 fn a_write_is_not_lost_while_a_message_or_a_crashed_server_has_it() {
     for script in [
         "write x=1; cut-power 3; wait 2s",
-        "disk 300; write x=1; wait 100ms; cut-power 1,2; crash 3; disk 1; restart 3; wait 2s",
+        "disk 300; write x=1; wait 100ms; cut-power 1,2; crash 3; disk 1ms; restart 3; wait 2s",
     ] {
         let keyboard = play_in_cluster(3, 7, script);
         assert_no_row_has(&keyboard, "x=1 is lost");

@@ -284,7 +284,7 @@ fn a_lost_confirmed_write_names_its_power_cuts_and_no_earlier_fault() {
         3,
         7,
         "freeze 1; wait 20ms; thaw 1; break persist-entries-before-acknowledging; write y=0; wait 200ms; \
-         disk 500; write x=1; wait 100ms; cut-power 1,2; crash 3; disk 1; restart 1,2; wait 2s",
+         disk 500; write x=1; wait 100ms; cut-power 1,2; crash 3; disk 1ms; restart 1,2; wait 2s",
     );
     assert_eq!(judge_runs([run]), 1);
 

@@ -157,7 +157,7 @@ fn an_action_reports_its_side_effects() {
             "setting of S2",
         ),
         (
-            "timeout 3; wait 1s; heal all",
+            "timeout 3ms; wait 1s; heal all",
             ":timeout 150..300",
             "No fault is on",
         ),

@@ -1,6 +1,6 @@
 //! Tests for the commands that newcomers guess before they read the help.
 
-use raft_play_files::language::{parse_verb_and_arguments, verbs};
+use raft_play_files::language::{LineReading, parse_verb_and_arguments, verbs};
 use raft_simulator::playground::ServerNames;
 
 use super::super::lookup::build_vocabulary;
@@ -59,7 +59,8 @@ fn runs_unambiguous_guesses_and_rejects_all_others() {
 
         // Files must parse each cluster command as the screen does.
         let parse_as_file = |line| {
-            let (verb, arguments) = parse_verb_and_arguments(line, scope.machine_vtable).ok()?;
+            let (verb, arguments) =
+                parse_verb_and_arguments(line, scope.machine_vtable, LineReading::Current).ok()?;
             verb.parse(&arguments, &scope.parse_context()).ok()
         };
         if parse_as_file(expected).is_some_and(|commands| Some(commands) != parse_as_file(guess)) {
@@ -76,10 +77,7 @@ fn feedback_shows_the_canonical_or_intended_command() {
         ("heal", "crash nodes 2 and 3", "That was :crash 2,3"),
         ("heal", "SET x 1", "That was :propose x=1"),
         ("isolate 1", "disconnect 2", "That was :partition 2|1|3,4,5"),
-        ("heal", "timeout 3", ":elect 3"),
         ("heal", "stop", ":pause stops time"),
-        ("heal", "server 2", ":node 2"),
-        ("heal", "write x 5", "To set x, type :x=5"),
         ("heal", "restart 2", ":crash 2 stops it first"),
     ] {
         let mut keyboard = cluster_after(&[setup]);
@@ -102,7 +100,7 @@ fn free_text_is_never_reworded() {
         "propose x=5;",
         "propose set x 1.",
         "read the leader",
-        "save to disk.",
+        "save the disk.",
         "note = 5",
         "open session",
     ] {
@@ -165,7 +163,7 @@ fn each_verb_has_an_example_in_canonical_form() {
             &keyboard
         };
         let (example_verb, arguments) =
-            parse_verb_and_arguments(verb.example, MachineVtable::key_value()).unwrap();
+            parse_verb_and_arguments(verb.example, MachineVtable::key_value(), LineReading::Current).unwrap();
         let parsed = example_verb
             .parse_and_normalize(&arguments, &cluster.app.workspace.command_scope().parse_context());
         assert_eq!(

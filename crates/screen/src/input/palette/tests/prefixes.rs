@@ -1,6 +1,6 @@
 //! Each prefix that has meant a command in a release keeps its meaning.
 
-use raft_play_files::language::{CommandVocabulary, verbs};
+use raft_play_files::language::{CommandLookupError, CommandVocabulary, LineReading, verbs};
 use raft_play_syntax::spelling::normalize_name;
 use raft_simulator::playground::MachineVtable;
 
@@ -123,7 +123,8 @@ fn each_released_prefix_keeps_its_meaning_on_the_screen_and_in_files() {
 
     // Files have only the cluster commands.
     commands.retain(|command| verbs().any(|verb| verb.name == command.main_name()));
-    let file_vocabulary = CommandVocabulary::for_cluster_commands(MachineVtable::key_value());
+    let file_vocabulary =
+        CommandVocabulary::for_cluster_commands(MachineVtable::key_value(), LineReading::Current);
     assert_prefixes_keep_their_meaning(&commands, &file_vocabulary);
 }
 
@@ -147,6 +148,9 @@ fn no_synonym_captures_a_line_that_is_valid_without_it() {
 
             for text in ARGUMENTS.into_iter().filter(is_valid) {
                 let line = vocabulary.resolve_line(&format!("{prefix} {text}"));
+                if matches!(line, Err(CommandLookupError::Doubtful(_))) {
+                    continue;
+                }
                 let line = line.map(|line| (line.name, line.arguments));
                 assert_eq!(line, Ok((name, text.to_owned())), "{prefix} {text}");
             }
