@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::common::actions::action;
 use crate::common::learner::Learner;
-use crate::common::program::{piped, run};
+use crate::common::program::{folder_with, piped, run};
 
 /// Returns the output of `run --story`, which must succeed.
 fn run_story(folder: &Path, arguments: &str) -> String {
@@ -242,4 +242,16 @@ fn the_command_in_a_saved_script_runs_to_the_same_end() {
     let replay = run(&folder, command).out;
     let win = replay.lines().rfind(|line| line.contains("elected by")).unwrap();
     assert_eq!(win[..11], replay.lines().last().unwrap()[..11], "{replay}");
+}
+
+#[test]
+fn rows_are_printed_in_the_order_of_their_times() {
+    let folder = folder_with(&[("script.txt", "write x=1\npartition 4,5\nwrite 5 x=2\nheal\n")]);
+    let story = run_story(folder.path(), "--seed 42 --commands script.txt");
+    assert!(story.contains("catches up"), "{story}");
+
+    let times = story
+        .lines()
+        .map(|line| line.split_whitespace().next().unwrap().parse::<f64>().unwrap());
+    assert!(times.is_sorted(), "{story}");
 }
