@@ -48,7 +48,7 @@ pub const SCENES: Included = Included {
         "three-groups"
     ], 5 => [
         "behind-compaction", "disruptive-server", "duplicate-command", "election", "figure-7", "lost-entry",
-        "lost-vote", "one-way-link", "single-server-bug", "stale-read"
+        "lost-vote", "one-way-link", "single-server-bug", "stale-read", "three-groups"
     ], 6 => [
         "behind-compaction", "duplicate-command", "election", "lost-entry", "stale-read"
     ], 7 => [

@@ -299,3 +299,20 @@ fn each_text_is_true_if_the_notes_before_it_were_followed_by_hand() {
         }
     }
 }
+
+#[test]
+fn healing_all_three_groups_does_not_lead_to_the_note_about_a_minority() {
+    for script in ["heal; wait 2s", "partition 1,2,3,4,5,6|7,8,9; heal; wait 2s"] {
+        let mut keyboard = Keyboard::open_by_name("three-groups");
+        keyboard.run_command("notes 4");
+        run_script(&mut keyboard, script);
+        assert_eq!(keyboard.app.frame_input().view.notes.current, 3, "{script}");
+    }
+
+    let mut keyboard = Keyboard::open_by_name("three-groups");
+    run_script(
+        &mut keyboard,
+        "notes 4; partition 1,2,3,4,5,6|7,8,9; until a leader",
+    );
+    assert_eq!(keyboard.app.frame_input().view.notes.current, 4);
+}
