@@ -17,8 +17,8 @@ use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
 use raft_play_files::teaching::slides::{
     AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lecture, find_notes_without_slides,
-    find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
-    rehearse_script_for_findings,
+    find_scene_note_line, find_scenes_with_omitted_notes, has_exportable_bookmarks,
+    rehearse_scene_for_findings, rehearse_script_for_findings,
 };
 use raft_server::machine::KeyValue;
 use raft_simulator::explain::phrases::format_count;
@@ -199,6 +199,7 @@ fn check_markdown_lecture(
     }
 
     let mut findings = raft_play_screen::store::markdown::find_overflowing_slides(&lecture);
+    findings.extend(find_scenes_with_omitted_notes(&lecture));
     findings.extend(lecture.findings);
     findings.sort_by_key(|finding| finding.line);
     Ok(DocumentFindings {

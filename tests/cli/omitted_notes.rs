@@ -54,3 +54,30 @@ fn check_remarks_on_an_omitted_note_only_in_a_users_scene() {
     );
     assert!(!run(&folder, "check stale-read").out.contains("remark"));
 }
+
+#[test]
+fn check_remarks_on_an_omitted_note_of_a_scene_that_a_lecture_opens() {
+    let ran = run(&folder_with_lectures(), "check talk.md");
+    assert!(
+        ran.out.contains("remark: The lecture leaves out the end of"),
+        "{}",
+        ran.out
+    );
+}
+
+#[test]
+fn a_slide_without_words_shows_the_text_of_its_note() {
+    let scene = r#"(nodes: 3, notes: [(text: "S1 fails.", lecture: (show: "", do: [Crash(1)]))])"#;
+    let markdown = "## A\n\n```raft\nopen mine.ron\n```\n";
+    let folder = folder_with(&[("mine.ron", scene), ("talk.md", markdown)]);
+
+    for lecture in ["mine.ron", "talk.md"] {
+        let ran = piped(
+            &folder,
+            &["--repl", "--lecture", lecture],
+            "notes on\nstatus json",
+        );
+        assert!(ran.out.contains("S1 fails."), "{}", ran.out);
+        assert_eq!(ran.status()["nodes"][0]["up"], false, "{lecture}");
+    }
+}

@@ -312,6 +312,14 @@ pub(crate) fn split_shown_and_omitted_notes(steps: &[SceneNote]) -> (Vec<Lecture
         None => Vec::new(),
     };
 
+    // A slide without any words would leave the audience guessing, so it gets the note's own text.
+    let lectured_steps = steps.iter().filter(|step| step.lecture.is_some());
+    for (note, step) in lecture_notes.iter_mut().zip(lectured_steps) {
+        if !has_text(note) {
+            note.show = LectureNote::of(step).show;
+        }
+    }
+
     if lecture_notes.is_empty() {
         lecture_notes = steps.iter().map(LectureNote::of).collect();
     }

@@ -35,8 +35,8 @@ use raft_play_syntax::skip_blank;
 use raft_simulator::playground::ClusterView;
 
 pub use self::check::{
-    find_notes_without_slides, find_scene_nodes_line, find_scene_note_line, rehearse_scene_for_findings,
-    rehearse_script_for_findings, step_of_note,
+    find_notes_without_slides, find_scene_note_line, find_scenes_with_omitted_notes,
+    rehearse_scene_for_findings, rehearse_script_for_findings, step_of_note,
 };
 pub use self::compile::{
     ClusterSetup, ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat,

@@ -2,22 +2,17 @@
 
 use raft_simulator::playground::ImageError;
 
-use super::{AuthorFinding, REPORTED_MISTAKES_LIMIT, SlideContentProblem};
+use super::{AuthorFinding, CompiledLecture, REPORTED_MISTAKES_LIMIT, SlideContentProblem};
 use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, describe_ambiguous_claims};
 use crate::lesson::{LectureNote, SceneNote};
 use crate::rehearsal::{Rehearsal, RehearsalError};
-use crate::save::Save;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
+use crate::save::{Save, shipped, shipped_names};
 use crate::teaching::lecture::{notes_of, split_shown_and_omitted_notes};
 
 /// Returns the line number of a note in a scene's file, or 1 if the note is not found.
 pub fn find_scene_note_line(scene_text: &str, note_index: usize) -> usize {
     find_line(scene_text, SaveProblemLocation::Element("notes", note_index))
-}
-
-/// Returns the line number of the `nodes` field in a scene's file, or 1 if it is not found.
-pub fn find_scene_nodes_line(scene_text: &str) -> usize {
-    find_line(scene_text, SaveProblemLocation::Field("nodes"))
 }
 
 /// Returns the line number of `location` in a scene's file, or 1 if it is not found.
@@ -50,6 +45,23 @@ pub fn find_notes_without_slides(scene: &Save, scene_text: &str) -> Vec<AuthorFi
         .rev()
         .take(omitted_notes.len())
         .map(|index| AuthorFinding::remark(find_scene_note_line(scene_text, index), REMARK))
+        .collect()
+}
+
+/// Returns a remark for each scene of the author whose last notes a lecture leaves out.
+pub fn find_scenes_with_omitted_notes(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
+    const REMARK: &str = "The lecture leaves out the end of this scene and its commands, because `show` is \
+        empty there. To present it, give `show` a text";
+
+    // Some included scenes end with such notes on purpose, and their reader can't edit them.
+    let is_included = |notes: &[LectureNote]| {
+        let mut scenes = shipped_names().filter_map(|name| shipped(name)?.ok());
+        scenes.any(|scene| split_shown_and_omitted_notes(&scene.notes).1 == notes)
+    };
+    let parts = lecture.parts.iter();
+    parts
+        .filter(|part| !part.omitted_notes.is_empty() && !is_included(&part.omitted_notes))
+        .filter_map(|part| Some(AuthorFinding::remark(part.slides.last()?.line, REMARK)))
         .collect()
 }
 
