@@ -56,6 +56,8 @@ const USUAL_MAX_PITCH: u16 = 3;
 const LARGE_CARDS_ROWS: u16 = 11;
 /// Height of partition groups with two rows of small cards.
 const SMALL_CARDS_ROWS: u16 = 8;
+/// Height of the fields of a leader, with their heading and their frame. They replace the logs.
+const FIELDS_ROWS: u16 = 8;
 const MIN_STORY_ROWS: u16 = 3;
 /// Width of a story with the short form of each line.
 const SHORT_STORY_WIDTH: u16 = 38;
@@ -521,7 +523,10 @@ fn choose_logs_height(input: &FrameInput<'_>, screen: Rect, area: Rect) -> u16 {
         .chain(compact_heights)
         .find(|rows| rows + 2 + ROWS_ABOVE_LOGS <= area.height)
         .unwrap_or_else(|| table::table_height_for_block_count(input, max_blocks));
-    let framed_rows = table_rows + 2;
+    let mut framed_rows = table_rows + 2;
+    if input.view.shows_fields {
+        framed_rows = framed_rows.max(FIELDS_ROWS);
+    }
     if !input.is_about_logs() {
         return framed_rows;
     }

@@ -170,7 +170,19 @@ pub(super) fn measure_height(input: &FrameInput<'_>, screen: Rect) -> u16 {
     if screen.width < USUAL_COLUMNS || screen.height < USUAL_ROWS {
         return rows_with_hint;
     }
-    let rows_for_text = texts()
+
+    // On the usual screen, a row that only a later note needs can cost the servers their cards. The
+    // picture moves anyway when the run begins, because the Story appears.
+    let measured_texts = if input.is_run_untouched() && screen.height == USUAL_ROWS {
+        texts_of_step(current_step_index(notes))
+            .into_iter()
+            .flatten()
+            .collect()
+    } else {
+        all_texts
+    };
+    let rows_for_text = measured_texts
+        .iter()
         .map(|text| count_note_rows(text, screen.width))
         .max()
         .unwrap_or(0);

@@ -247,3 +247,20 @@ fn the_list_of_messages_has_the_names_of_the_paper() {
     let screen = render_screen(keyboard.press("m"), 80, 24);
     assert!(screen.contains("AppendEntries accepted (message "), "{screen}");
 }
+
+#[test]
+fn figure_8_begins_with_cards_on_the_usual_screen() {
+    let screen = render_screen(&mut Keyboard::open_by_name("figure-8"), 80, 24);
+    for card in ["S1 ━ t4", "S2 ─ t4", "S3 ─ t4", "S4 ─ t4", "S5 ─ t4"] {
+        assert!(screen.contains(card), "{screen}");
+    }
+}
+
+#[test]
+fn the_fields_of_a_leader_fit_on_the_usual_screen() {
+    let clusters = [1, 3, 5].map(|nodes| Keyboard::with_leader(nodes, 7));
+    for mut keyboard in clusters.into_iter().chain([Keyboard::open_by_name("figure-8")]) {
+        let screen = render_screen(keyboard.press("i"), 80, 24);
+        assert!(screen.contains("matchIndex[]"), "{screen}");
+    }
+}
