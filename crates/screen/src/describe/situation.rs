@@ -154,6 +154,7 @@ pub(crate) fn describe_no_leader_reason(reason: NoLeaderReason, names: &ServerNa
     match reason {
         NoLeaderReason::NoneRuns => "No server runs".to_owned(),
         NoLeaderReason::NoMajority => "No server is connected to a majority, so none can win".to_owned(),
+        NoLeaderReason::OldLogs => "No server can win: those that reach a majority have old logs".to_owned(),
         NoLeaderReason::Outsider(id) => format!(
             "{} was removed and doesn't know it, so it forces elections",
             names.of(id)

@@ -148,6 +148,10 @@ pub enum MissedHeartbeatReason {
     Late(NodeId),
     /// The timer is shorter than the time between two heartbeats of this leader.
     Hasty(NodeId),
+    /// The clock of this leader is slow, so its heartbeats are rare.
+    SlowClock(NodeId),
+    /// The server's own clock is fast, so its timer is short.
+    FastClock,
     /// The server is no longer a member, and does not know it.
     Removed,
     /// The server has the entry that removes it, but does not know that it is committed.

@@ -18,8 +18,8 @@ use raft_server::node::ClientAnswer;
 use self::elections::ElectionTriggers;
 use self::violations::UnsafeStepTracker;
 use super::line_facts::{RequestContent, StoryEvent};
-use super::memory::NarratorMemory;
 use super::memory::traffic::DeliveryIncident;
+use super::memory::{DATA_LOSS_RULES, NarratorMemory};
 use super::words::forwarding::format_refusal_reason;
 use crate::explain::cause::{EventReason, StoryLineCause, StoryLineId};
 use crate::explain::faults::{FaultHistory, FaultKind};
@@ -184,6 +184,8 @@ pub(super) struct CauseTracker {
     last_membership_change: Option<StoryLineId>,
     /// The latest forwarded requests that a server has stopped waiting for, each with the leader.
     abandoned_forwards: BTreeMap<ProposalId, NodeId>,
+    /// The line at which a power cut has erased entries of a server, until that server catches up.
+    power_losses: BTreeMap<NodeId, StoryLineId>,
 }
 
 impl CauseTracker {
@@ -215,6 +217,12 @@ impl CauseTracker {
         if let Some(line) = line {
             self.unsafe_steps.remember_quoted_rule(line, memory);
             self.commands.remember_membership_request(record, line.event);
+            if let StoryEvent::Saved {
+                is_caught_up: true, ..
+            } = line.event
+            {
+                self.power_losses.retain(|id, _| Some(*id) != line.words.node);
+            }
         }
 
         let context = CauseContext::new(record, memory, &self.commands);
@@ -241,13 +249,19 @@ impl CauseTracker {
                     Stop::Failed { .. } => context.faults.origin_of(&FaultKind::BrokenDisk(*node)),
                     _ => None,
                 };
-                let cause = StoryLineCause::from_lines([disk_fault, current_command()]);
+                let mut cause = StoryLineCause::from_lines([disk_fault, current_command()]);
                 let Stop::PowerCut {
                     lost: Some((first, last)),
                 } = *how
                 else {
                     return cause;
                 };
+
+                // A slow disk has widened the window in which the entries were not saved.
+                if memory.node(*node).slow_write_end > record.at {
+                    cause.after.extend(context.faults.origin_of_slow_disk(*node));
+                }
+                self.power_losses.insert(*node, context.line);
 
                 let erased = memory.entries_in_range(*node, first, last);
                 let positions = erased.map(|(index, entry)| LogPosition::new(index, entry.term));
@@ -337,13 +351,26 @@ impl CauseTracker {
                 let rule_off_line = context.faults.origin_of(&rule_off);
                 StoryLineCause::from_lines([fault_line, rule_off_line, self.commands.transfer])
             }
+            Event::DataLost { follower, .. } => {
+                // A rule can have been restored before the leader notices the loss.
+                let rule_off_lines = DATA_LOSS_RULES.map(|rule| {
+                    let rule_off = FaultKind::RuleOff(rule.whole());
+                    context
+                        .faults
+                        .find_active_since(StoryLineId::default(), &rule_off)?
+                        .origin
+                });
+                let power_loss_line = self.power_losses.get(follower).copied();
+                StoryLineCause::from_lines(rule_off_lines.into_iter().chain([power_loss_line]))
+            }
             Event::SnapshotTaken { .. } => StoryLineCause::from_lines([self.commands.snapshots]),
             Event::SnapshotNeeded { follower, .. } => {
                 let [fault_start, fault_end] = context.find_fault_behind_log_gap(*follower);
                 StoryLineCause::from_lines([fault_start, fault_end, self.commands.snapshots])
             }
             Event::CheckFailed { .. } | Event::Truncated { .. } | Event::PieceReceived { .. } => {
-                StoryLineCause::from_lines(context.find_fault_behind_log_gap(server))
+                let [fault_start, fault_end] = context.find_fault_behind_log_gap(server);
+                StoryLineCause::from_lines([fault_start, fault_end, self.power_losses.get(&server).copied()])
             }
             _ => StoryLineCause::default(),
         }

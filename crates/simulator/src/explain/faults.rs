@@ -4,7 +4,7 @@ pub(crate) mod needed;
 pub(crate) mod reach;
 pub(crate) mod side_effects;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use raft_consensus::Rule;
@@ -123,6 +123,39 @@ impl FaultKind {
         }
     }
 
+    /// Names the fault, e.g. `a slow disk`, if it affects one of `servers` or their messages.
+    ///
+    /// Returns `None` for a rule, and for a setting that restores the usual value.
+    pub fn name_if_affecting(&self, servers: &BTreeSet<NodeId>) -> Option<&'static str> {
+        let has_server = |id: NodeId| servers.contains(&id);
+        let has_link =
+            |links: LinkSelector| links.is_none_or(|(from, to)| has_server(from) || has_server(to));
+
+        let (name, is_affecting) = match *self {
+            Self::Down(id) => ("a stopped server", has_server(id)),
+            Self::Frozen(id) => ("a frozen server", has_server(id)),
+            Self::Partition(_) => ("a partition", true),
+            Self::Cut(from, to) => ("a cut link", has_link(Some((from, to)))),
+            Self::NoAddress(from, to) => ("an unknown address", has_link(Some((from, to)))),
+            Self::Loss(links, loss_ppm) => ("lost messages", loss_ppm > 0 && has_link(links)),
+            Self::Latency(links, latency) => {
+                ("slow messages", latency.max() > SLOW_MESSAGE && has_link(links))
+            }
+            Self::Stragglers(links, is_on) => ("slow messages", is_on && has_link(links)),
+            Self::DiskLatency(disk, latency) => (
+                "a slow disk",
+                latency.max() > SLOW_SYNC && disk.is_none_or(has_server),
+            ),
+            Self::BrokenDisk(id) => ("a failing disk", has_server(id)),
+            Self::FastClock(id) | Self::SlowClock(id) => ("a drifting clock", has_server(id)),
+            Self::ShortTimeouts => ("short timeouts", true),
+            Self::EqualTimeouts => ("equal timeouts", true),
+            Self::RareHeartbeats => ("rare heartbeats", true),
+            Self::RuleOff(_) => return None,
+        };
+        is_affecting.then_some(name)
+    }
+
     /// True if `later` sets the same property on all the links or disks that this fault applies to.
     fn is_setting_overridden_by(&self, later: &Self) -> bool {
         match (self, later) {
@@ -189,6 +222,11 @@ impl FaultHistory {
                 Condition::Up => {}
                 Condition::Frozen => faults.begin_fault(FaultKind::Frozen(node.id), None),
                 Condition::Down => faults.begin_fault(FaultKind::Down(node.id), None),
+            }
+            match node.clock.drift_ppm {
+                0 => {}
+                1.. => faults.begin_fault(FaultKind::FastClock(node.id), None),
+                ..0 => faults.begin_fault(FaultKind::SlowClock(node.id), None),
             }
         }
         faults

@@ -29,6 +29,13 @@ const PROPOSALS_KEPT: usize = 1024;
 /// Maximum number of remembered changes of the members.
 const CHANGES_KEPT: usize = 256;
 
+/// The rules without which a follower can lose entries that it has acknowledged.
+pub(super) const DATA_LOSS_RULES: [Rule; 3] = [
+    Rule::TruncateOnlyOnConflict,
+    Rule::PersistEntriesBeforeAcknowledging,
+    Rule::RefuseOldTerms,
+];
+
 /// Everything that the narrator remembers.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
@@ -47,6 +54,10 @@ pub(crate) struct NarratorMemory {
     pub(super) is_observed: bool,
     /// True while the user chooses each event.
     pub(super) is_manual: bool,
+    /// The interval between heartbeats. `None` means the default.
+    pub(super) heartbeat: Option<Duration>,
+    /// The drift of each clock, in parts per million.
+    pub(super) clock_drifts: BTreeMap<NodeId, i32>,
     gossip: bool,
     auto_promote: bool,
     rules: RuleSet,
@@ -75,6 +86,12 @@ impl NarratorMemory {
             elections: ElectionTracker::from_view(cluster),
             is_observed: cluster.is_observed,
             is_manual: cluster.settings.manual,
+            heartbeat: Some(cluster.settings.heartbeat),
+            clock_drifts: cluster
+                .nodes
+                .iter()
+                .map(|node| (node.id, node.clock.drift_ppm))
+                .collect(),
             gossip: cluster.settings.gossip,
             auto_promote: cluster.settings.auto_promote,
             rules: cluster.settings.rules,
@@ -94,11 +111,20 @@ impl NarratorMemory {
         settings: &Settings,
         hidden_faults: impl Iterator<Item = FaultKind>,
     ) {
+        self.heartbeat = Some(settings.heartbeat);
+
         let faults = Arc::make_mut(&mut self.faults);
         faults.apply_initial_settings(settings);
         for kind in hidden_faults {
             faults.begin_fault(kind, None);
         }
+    }
+
+    /// Returns the only rule that is off among those that keep a follower's acknowledged entries.
+    pub(crate) fn find_rule_behind_data_loss(&self) -> Option<Rule> {
+        let mut disabled_rules = DATA_LOSS_RULES.into_iter().filter(|rule| !self.keeps_rule(*rule));
+        let rule = disabled_rules.next()?;
+        disabled_rules.next().is_none().then_some(rule)
     }
 
     /// Remembers the term and the new entries of an observed server, which no record contains.
@@ -526,6 +552,10 @@ impl NarratorMemory {
             Command::Readdress(node) => self.reported_dead_links.retain(|(_, to)| to != node),
 
             Command::Manual(switch) => self.is_manual = switch.is_on(),
+            Command::Heartbeat { every_ms } => self.heartbeat = Some(Duration::from_millis(*every_ms)),
+            Command::Drift { node, ppm } => {
+                self.clock_drifts.insert(*node, *ppm);
+            }
             Command::Gossip(switch) => self.gossip = switch.is_on(),
             Command::AutoPromote(switch) => self.auto_promote = switch.is_on(),
             Command::Break(rule) => self.rules = self.rules.without(*rule),

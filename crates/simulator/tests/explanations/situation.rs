@@ -144,7 +144,7 @@ fn is_leaderless(frame: &Frame<'_>, reason: NoLeaderReason) -> bool {
     };
     match reason {
         NoLeaderReason::NoneRuns => !frame.seen.nodes.iter().any(NodeView::is_up),
-        NoLeaderReason::NoMajority => {
+        NoLeaderReason::NoMajority | NoLeaderReason::OldLogs => {
             !frame.future().iter().any(is_win) && chances.all(|own| own == Feasibility::No)
         }
         NoLeaderReason::Outsider(id) => is_outsider(frame, id),

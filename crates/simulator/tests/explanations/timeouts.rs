@@ -1,6 +1,6 @@
 //! Judges the reasons of the past: why a server has heard no leader, and why an election has failed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
@@ -226,6 +226,14 @@ fn is_true_silence(
             timeout.waited < Some(ms(150))
                 || has_command(past, |own| matches!(own, Command::Heartbeat { .. }))
         }
+        MissedHeartbeatReason::SlowClock(leader) => has_command(
+            past,
+            |command| matches!(command, Command::Drift { node, ppm: ..0 } if *node == leader),
+        ),
+        MissedHeartbeatReason::FastClock => has_command(
+            past,
+            |command| matches!(command, Command::Drift { node, ppm: 1.. } if *node == own),
+        ),
         MissedHeartbeatReason::Removed | MissedHeartbeatReason::RemovedUnconfirmed => was_removed(past, own),
     }
 }
@@ -319,6 +327,21 @@ fn has_voted_otherwise(past: &[Record], voter: NodeId, attempt: &Attempt<'_>) ->
     })
 }
 
+/// True if another candidate of the same term has a newer log. A voter that has a newer log and has
+/// spent its vote implies such a rival.
+fn has_rival_with_newer_log(past: &[Record], attempt: &Attempt<'_>) -> bool {
+    let mut last_positions = BTreeMap::new();
+    for record in past {
+        if let TraceEvent::Sent { envelope, .. } = &record.what
+            && let Message::RequestVote(request) = envelope.message
+            && envelope.term == attempt.term
+        {
+            last_positions.insert(envelope.from, request.last);
+        }
+    }
+    last_positions.values().max() > last_positions.get(&attempt.candidate)
+}
+
 fn is_true_failure(
     run: &Run,
     past: &[Record],
@@ -364,7 +387,9 @@ fn is_true_failure(
         ElectionFailureKind::Removed => was_removed(past, candidate),
         // A lost request can have been bound for a refusal.
         ElectionFailureKind::OldLog => {
-            attempt.is_refused(|own| matches!(own, VoteRefusal::LogBehind { .. })) || losses.next().is_some()
+            attempt.is_refused(|own| matches!(own, VoteRefusal::LogBehind { .. }))
+                || losses.next().is_some()
+                || has_rival_with_newer_log(past, &attempt)
         }
         ElectionFailureKind::Ignored => attempt.is_refused(|own| matches!(own, VoteRefusal::Quiet(_))),
         ElectionFailureKind::Taken => {

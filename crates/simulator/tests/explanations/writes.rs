@@ -305,6 +305,9 @@ fn holds_up(
     match holdup {
         ReplicationDelayReason::Blocked => !frame.delivers(leader.id, id) || !frame.delivers(id, leader.id),
         ReplicationDelayReason::LaterTerm => voter.term > leader.term,
+        ReplicationDelayReason::IgnoredLaterTerm => {
+            voter.term > leader.term && blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
+        }
         ReplicationDelayReason::IgnoredTerm => {
             voter.term < leader.term && blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
         }

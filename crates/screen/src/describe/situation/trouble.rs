@@ -108,6 +108,8 @@ fn describe_repeated_elections(
 
     let reason = match latest.silence {
         Some(MissedHeartbeatReason::Hasty(_)) => ": timers expired between two heartbeats",
+        Some(MissedHeartbeatReason::SlowClock(_)) => ": a leader's clock was slow",
+        Some(MissedHeartbeatReason::FastClock) => ": a follower's clock was fast",
         Some(MissedHeartbeatReason::Lost(..)) => ": heartbeats got lost",
         Some(MissedHeartbeatReason::Late(_)) => ": heartbeats were slow",
         Some(MissedHeartbeatReason::Cut(_)) => ": a server could not hear the leader",

@@ -2,11 +2,14 @@
 
 use raft_consensus::Rule;
 use raft_simulator::explain::story::{ElectionSummary, StoryRow};
-use raft_simulator::explain::{ClusterOutlook, ElectionFailure, ElectionFailureKind, FaultKind, StoryEvent};
+use raft_simulator::explain::{
+    ClusterOutlook, ElectionFailure, ElectionFailureKind, FaultKind, NoLeaderReason, StoryEvent,
+};
 use raft_simulator::playground::{RoleView, ServerNames};
 
 use super::chain::CauseChain;
 use crate::cluster::story::Story;
+use crate::describe::situation::describe_no_leader_reason;
 
 /// Adds the steps that have led to an election, and returns the verdict on it, if there is one.
 pub(super) fn add_election_steps_and_get_verdict(
@@ -40,11 +43,34 @@ pub(super) fn add_election_steps_and_get_verdict(
     chain.add_step_with_causes(campaign_line);
     chain.set_deciding_step(campaign_line);
 
-    match election.failure() {
+    let verdict = match election.failure() {
         Some(failure) => {
             add_election_faults_and_get_verdict(chain, election, failure, campaign_line, outlook)
         }
         None => predict_defeat_by_old_log(election, outlook, story.names()),
+    };
+    let no_leader_reason = outlook.explain_missing_leader(story.history(), passed_lines);
+    if !row.is_open_after(passed_lines) || no_leader_reason != Some(NoLeaderReason::OldLogs) {
+        return verdict;
+    }
+
+    // Random timeouts would not help here, so a tie is not worth a word.
+    add_faults_blocking_newest_log(chain, outlook);
+    let reason = describe_no_leader_reason(NoLeaderReason::OldLogs, story.names());
+    let is_tie = election
+        .failure()
+        .is_some_and(|failure| failure.kind == ElectionFailureKind::Split);
+    match verdict {
+        Some(verdict) if !is_tie => Some(format!("{verdict} {reason}.")),
+        _ => Some(format!("{reason} (§5.4.1).")),
+    }
+}
+
+/// Adds the faults that keep the running server with the newest log from a majority.
+fn add_faults_blocking_newest_log(chain: &mut CauseChain<'_>, outlook: &ClusterOutlook<'_>) {
+    let running_nodes = outlook.cluster.nodes.iter().filter(|node| node.is_up());
+    if let Some(node) = running_nodes.max_by_key(|node| node.log.last_position()) {
+        chain.add_causes(outlook.find_reachable_voters(node).origins);
     }
 }
 

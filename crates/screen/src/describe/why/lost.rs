@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use raft_consensus::Rule;
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{LogPosition, NodeId};
 use raft_simulator::explain::story::{ElectionWinner, RequestStatus, TrackedRequest};
 use raft_simulator::explain::{
     ConsistencyCheckResult, EventReason, FaultKind, LabelledLogEntry, RequestAnswer, ServerDecision,
@@ -15,11 +15,12 @@ use super::chain::CauseChain;
 use super::pending::find_end_of_leadership;
 use super::requests::{SEARCH_LIMIT, is_retried};
 use super::subject::election_wins_before;
+use crate::cluster::story::Story;
 
 /// The most faults that are named for one moment at which a leader has lacked a majority.
 const MAX_BLOCKING_FAULTS: usize = 2;
 
-/// Adds the steps of a request whose entry was appended, but can never be committed. Returns a
+/// Adds the steps of a request whose entry was appended, but is lost or will be. Returns a
 /// verdict if the steps leave something unsaid.
 pub(super) fn add_lost_entry_steps_and_get_verdict(
     chain: &mut CauseChain<'_>,
@@ -179,14 +180,19 @@ fn add_overruled_entry_steps(
     if let Some((winner, win_line)) = latest_win {
         add_win_without_entry(chain, winner, win_line, entry, append_line);
     }
+    let commit_line = find_commit_of_entry(story, entry.position, append_line.unwrap_or(0)..doom_line);
+    if let Some(line) = commit_line {
+        chain.mark_step_essential(line);
+    }
     if let (Some(Mark::Commit), Some(leader)) = (story[doom_line].mark, story[doom_line].node)
         && !is_retried(story, request)
     {
         let leader = story.names().of(leader);
-        let text = format!(
-            "{leader} commits an entry of its own, so {} can never be committed",
-            entry.name
-        );
+        let fate = match commit_line {
+            Some(_) => "is lost, although it was committed",
+            None => "can never be committed",
+        };
+        let text = format!("{leader} commits an entry of its own, so {} {fate}", entry.name);
         chain.add_step_with_text(doom_line, text);
     }
     add_deletion(chain, entry, deciding_line);
@@ -206,6 +212,17 @@ fn add_overruled_entry_steps(
         }
         chain.add_causes_of_line(deciding_line);
     }
+}
+
+/// Returns the first of `lines` at which a leader commits an entry.
+pub(super) fn find_commit_of_entry(
+    story: &Story,
+    position: LogPosition,
+    mut lines: Range<usize>,
+) -> Option<usize> {
+    lines.find(|line| {
+        story[*line].mark == Some(Mark::Commit) && story.line_facts(*line).event.concerns_entry(position)
+    })
 }
 
 /// Adds the win of a server that lacks `entry`, e.g. `S3 wins term 2 without x=1`.

@@ -228,7 +228,10 @@ fn add_wait_causes(
         WaitReasonKind::NoLeader => add_causes_of_missing_leader(chain, request, passed_lines),
         WaitReasonKind::NotInLog(_)
         | WaitReasonKind::EarlierTerm(_)
-        | WaitReasonKind::HeldUp(_, ReplicationDelayReason::LaterTerm) => {
+        | WaitReasonKind::HeldUp(
+            _,
+            ReplicationDelayReason::LaterTerm | ReplicationDelayReason::IgnoredLaterTerm,
+        ) => {
             if let Some((latest_winner, win_line)) = election_wins_before(story, passed_lines).next()
                 && has_won_later_term(latest_winner, request)
             {

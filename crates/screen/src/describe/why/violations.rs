@@ -1,25 +1,33 @@
 //! Explains a violated guarantee: the rule that was off, the step at which that mattered, and the
-//! commands that the recorded causes of these steps lead back to.
+//! faults that turned it into harm.
+//!
+//! A broken rule does harm only in an *episode*: from the first vote of a term with two leaders,
+//! or from the write that gets lost. The chain begins with the steps of that episode and their
+//! causes. Then it adds the faults of the episode that affect the servers of these steps, or their
+//! messages. That includes each fault that the harm needed, which a test checks by replaying the
+//! run without each of them.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_simulator::check::Property;
+use raft_simulator::explain::phrases::join_with_and;
 use raft_simulator::explain::{
-    AppendPurpose, ExplainedViolation, FaultKind, LabelledLogEntry, StoryEvent, UnsafeStep,
+    AppendPurpose, ExplainedViolation, FaultKind, LabelledLogEntry, LifelineRole, RequestContent, StoryEvent,
+    StoryLineId, UnsafeStep,
 };
 use raft_simulator::playground::{Command, Mark, Switch};
 
 use super::chain::CauseChain;
-use super::lost::add_power_cuts_erasing_entry;
+use super::lost::{add_power_cuts_erasing_entry, find_commit_of_entry};
 use super::requests::{add_execution_steps, find_earlier_tries};
 use super::stale;
-use super::subject::election_wins_before;
 use crate::cluster::story::Story;
 
-/// Adds the steps that have led to a violation. Returns a verdict if the rule that it needed was
-/// off before the Story began, e.g. `The run began without one-vote-per-term.`
+/// Adds the steps that have led to a violation. Returns a verdict if one of its faults is older
+/// than the Story, e.g. `The run began without one-vote-per-term.`
 pub(super) fn add_violation_steps_and_get_verdict(
     chain: &mut CauseChain<'_>,
     violation: &ExplainedViolation,
@@ -54,13 +62,152 @@ pub(super) fn add_violation_steps_and_get_verdict(
         chain.cite_disabled_rule(rule);
     }
 
+    let initial_rules = add_disabled_rules(chain, violation, violation_line);
+
+    // A side effect needs only its rule. A mistake of a program or a state machine needs no fault.
+    let is_stale_read = violation.property == Some(Property::ReadsSeeAcknowledged);
+    let is_rule_off =
+        violation.rule.is_some() || list_disabled_rules(chain.story, violation_line).next().is_some();
+    let mut initial_faults = BTreeSet::new();
+    if !violation.is_side_effect && (is_rule_off || is_stale_read) {
+        initial_faults = add_faults_of_episode(chain, violation_line);
+    }
     chain.add_all_root_causes();
 
-    let rule = violation.rule?;
-    let faults = &chain.story.line_facts(violation_line).faults;
-    let origin = faults.find_active(&FaultKind::RuleOff(rule.whole()))?.origin;
-    let verdict = format!("The run began without {}.", rule.word());
-    origin.is_none().then_some(verdict)
+    let [rules, faults] = [initial_rules, initial_faults].map(join_with_and);
+    match (rules.is_empty(), faults.is_empty()) {
+        (true, true) => None,
+        (false, true) => Some(format!("The run began without {rules}.")),
+        (true, false) => Some(format!("The run began with {faults}.")),
+        (false, false) => Some(format!("The run began without {rules}, and with {faults}.")),
+    }
+}
+
+/// Returns the rules that are off at a line, each with the line that has switched it off.
+fn list_disabled_rules(story: &Story, line: usize) -> impl Iterator<Item = (Rule, Option<StoryLineId>)> {
+    let faults = story.line_facts(line).faults.active_faults();
+    faults.filter_map(|fault| match fault.kind {
+        FaultKind::RuleOff(rule) => Some((rule, fault.origin)),
+        _ => None,
+    })
+}
+
+/// Adds the commands that have switched off the blamed rule, or else all of several rules. Returns
+/// the names of those that were off before the Story began.
+fn add_disabled_rules(
+    chain: &mut CauseChain<'_>,
+    violation: &ExplainedViolation,
+    violation_line: usize,
+) -> BTreeSet<&'static str> {
+    let mut rules: Vec<_> = list_disabled_rules(chain.story, violation_line).collect();
+    match violation.rule {
+        Some(blamed) => rules.retain(|(rule, _)| *rule == blamed.whole()),
+        // A single rule is blamed unless it is unrelated.
+        None if rules.len() == 1 => rules.clear(),
+        None => {}
+    }
+    chain.add_causes(rules.iter().filter_map(|(_, origin)| *origin));
+
+    // Only the blamed rule knows which of its parts is off.
+    let initial_rules = rules.into_iter().filter(|(_, origin)| origin.is_none());
+    initial_rules
+        .map(|(rule, _)| violation.rule.unwrap_or(rule).word())
+        .collect()
+}
+
+/// Returns the first line of the episode that the steps so far describe.
+fn find_start_of_episode(chain: &CauseChain<'_>, violation_line: usize) -> usize {
+    let story = chain.story;
+    let find_start = |line: usize| match &story.line_facts(line).event {
+        // A vote or a win has begun with its campaign.
+        StoryEvent::Vote { .. } | StoryEvent::Won { .. } => {
+            let campaign_line = chain.find_line(story.line_facts(line).cause.after.first().copied());
+            Some(campaign_line.unwrap_or(line))
+        }
+        StoryEvent::Action(Command::Restart(_) | Command::CheckQuorum(_)) => Some(line),
+        // Any other command can have been in force for long, without any effect.
+        StoryEvent::Action(_) => None,
+        _ => Some(line),
+    };
+    let first_line = chain
+        .step_lines()
+        .filter_map(find_start)
+        .min()
+        .unwrap_or(violation_line);
+
+    // A message that was held brings its own past into the episode.
+    let find_hold = |line: usize| match story.line_facts(line).event {
+        StoryEvent::Action(Command::Deliver(id) | Command::Release(id)) => {
+            find_last_event(story, 0..line, |event| {
+                *event == StoryEvent::Action(Command::Hold(id))
+            })
+        }
+        _ => None,
+    };
+    (first_line..violation_line)
+        .filter_map(find_hold)
+        .fold(first_line, usize::min)
+}
+
+/// Adds the faults and the user's actions of the episode that affect a server of the steps so far,
+/// or a message. Returns the names of such faults that are older than the Story.
+fn add_faults_of_episode(chain: &mut CauseChain<'_>, violation_line: usize) -> BTreeSet<&'static str> {
+    let story = chain.story;
+    let first_line = find_start_of_episode(chain, violation_line);
+
+    let mut servers = BTreeSet::new();
+    for line in chain.step_lines() {
+        servers.extend(story[line].node);
+        if let StoryEvent::Won { votes, .. } = &story.line_facts(line).event {
+            servers.extend(votes);
+        }
+    }
+
+    // Each leader of the episode has sent messages to these servers.
+    for line in first_line..violation_line {
+        let lifelines = story.line_facts(line).lifelines.iter();
+        servers.extend(
+            lifelines
+                .filter(|server| server.role == LifelineRole::Leader)
+                .map(|server| server.id),
+        );
+    }
+
+    // The first line can be a restart, which ends a fault. So begin with the line before it. If the
+    // chain gets too long, the latest actions stay.
+    let mut initial_faults = BTreeSet::new();
+    for line in (first_line.saturating_sub(1)..violation_line).rev() {
+        let facts = story.line_facts(line);
+        let is_relevant = match facts.event {
+            StoryEvent::Action(
+                Command::Hold(_)
+                | Command::Release(_)
+                | Command::Deliver(_)
+                | Command::Duplicate(_)
+                | Command::Drop(_),
+            )
+            | StoryEvent::Request {
+                content: RequestContent::Members(_),
+                ..
+            } => true,
+            StoryEvent::Action(Command::Break(_) | Command::Keep(_)) => false,
+            StoryEvent::Action(_) => story[line].node.is_none_or(|id| servers.contains(&id)),
+            _ if line > first_line => continue,
+            _ => false,
+        };
+        if is_relevant && line >= first_line {
+            chain.add_step(line);
+        }
+
+        for fault in facts.faults.active_faults() {
+            match (fault.kind.name_if_affecting(&servers), fault.origin) {
+                (Some(name), None) => initial_faults.extend([name]),
+                (Some(_), origin) => chain.add_cause(origin),
+                (None, _) => {}
+            }
+        }
+    }
+    initial_faults
 }
 
 /// Returns the last of `lines` whose event satisfies `is_match`.
@@ -172,22 +319,8 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
         };
         let lines = append_line..violation_line;
 
-        let is_commit = |line: &usize| {
-            story[*line].mark == Some(Mark::Commit) && story.line_facts(*line).event.concerns_entry(position)
-        };
-        if let Some(commit_line) = lines.clone().find(is_commit) {
+        if let Some(commit_line) = find_commit_of_entry(story, position, lines.clone()) {
             chain.add_step(commit_line);
-
-            // These faults have kept the entry from the latest leader.
-            if let Some(leader) = story[commit_line].node
-                && let Some((winner, _)) = election_wins_before(story, violation_line).next()
-            {
-                let faults = story
-                    .line_facts(commit_line)
-                    .faults
-                    .blocking_faults(leader, winner.id);
-                chain.add_causes(faults.filter_map(|fault| fault.origin));
-            }
         }
 
         // With all other rules, a power cut erases only copies that no leader has counted.

@@ -7,7 +7,7 @@ use raft_consensus::{Quiet, Rule, VoteRefusal};
 
 use super::{ElectionAttempt, VoteDelay, VoteExchange, VoteExchangeStage, VoterDecision};
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind, StoryLineId};
-use crate::explain::faults::reach::find_decisive_obstacle;
+use crate::explain::faults::reach::{find_decisive_obstacle, has_majority};
 use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, USUAL_ROUND_TRIP};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::memory::traffic::DeliveryProblem;
@@ -50,11 +50,15 @@ impl ElectionAttempt {
         let obstacles = self.find_vote_obstacles(memory, ended_at);
         let mut kind = self.find_decisive_failure_kind(&obstacles)?;
 
-        // It is no tie if a rival has only failed because its requests or votes were lost.
+        // It is no tie if a rival has only failed because its requests or votes were lost, or if the
+        // candidate would have failed without any rival.
         if kind == ElectionFailureKind::Split && memory.elections.win_in_term(self.term).is_none() {
             let mut rivals = memory.elections.attempts_in_term(self.term);
             if let Some(failure) = rivals.find_map(|rival| rival.explain_defeat_by_losses(memory)) {
                 return Some(failure);
+            }
+            if self.is_log_too_old_for_spent_votes(&obstacles, memory) {
+                kind = ElectionFailureKind::OldLog;
             }
         }
 
@@ -94,6 +98,21 @@ impl ElectionAttempt {
             _ => {}
         }
         Some((ElectionFailure { candidate, kind }, fault_lines))
+    }
+
+    /// True if the candidate needs a voter that has voted for a rival, and has a newer log anyway.
+    fn is_log_too_old_for_spent_votes(
+        &self,
+        obstacles: &BTreeMap<NodeId, VoteObstacle>,
+        memory: &NarratorMemory,
+    ) -> bool {
+        let candidate_last = memory.node(self.candidate).last_position();
+        let could_vote = |voter| match obstacles.get(&voter).map(|obstacle| obstacle.kind) {
+            Some(ElectionFailureKind::Split) => memory.node(voter).last_position() <= candidate_last,
+            kind => kind.is_none_or(|kind| kind > ElectionFailureKind::OldLog),
+        };
+        let compares_logs = memory.keeps_rule(Rule::UpToDateCheck) && memory.keeps_rule(Rule::LastTermFirst);
+        compares_logs && !has_majority(&self.members, could_vote)
     }
 
     /// Returns the failure and the line of its fault, if lost or dropped messages have cost this

@@ -77,6 +77,8 @@ pub enum ReplicationDelayReason {
     Blocked,
     /// The voter is in a later term.
     LaterTerm,
+    /// The voter is in a later term, which the leader ignores.
+    IgnoredLaterTerm,
     /// The voter ignores the leader's term.
     IgnoredTerm,
     /// A command holds a message that it needs.
@@ -470,11 +472,18 @@ impl<'a> AwaitedReplicationAck<'a> {
             | ReplicationStage::Frozen
             | ReplicationStage::Unreached
             | ReplicationStage::Unheard => Some(AckHoldup::new(ReplicationDelayReason::Blocked, None)),
-            ReplicationStage::LaterTerm => Some(AckHoldup::new(ReplicationDelayReason::LaterTerm, None)),
-            ReplicationStage::IgnoresTerm => {
+            ReplicationStage::LaterTerm if self.outlook.is_rule_on(Rule::StepDownOnHigherTerm) => {
+                Some(AckHoldup::new(ReplicationDelayReason::LaterTerm, None))
+            }
+            ReplicationStage::LaterTerm | ReplicationStage::IgnoresTerm => {
+                let reason = if stage == ReplicationStage::LaterTerm {
+                    ReplicationDelayReason::IgnoredLaterTerm
+                } else {
+                    ReplicationDelayReason::IgnoredTerm
+                };
                 let rule_off = FaultKind::RuleOff(Rule::StepDownOnHigherTerm);
                 let origin = self.outlook.faults().origin_of(&rule_off);
-                Some(AckHoldup::new(ReplicationDelayReason::IgnoredTerm, origin))
+                Some(AckHoldup::new(reason, origin))
             }
             ReplicationStage::Held => {
                 let held_message = self.find_answer_in_flight().or(self.find_request_in_flight())?;

@@ -142,7 +142,7 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     /// Returns an obstacle if a server can't campaign, because it does not run or is not a voter.
-    fn find_campaign_obstacle(&self, node: &'a NodeView) -> Option<CampaignObstacle> {
+    pub(super) fn find_campaign_obstacle(&self, node: &'a NodeView) -> Option<CampaignObstacle> {
         if !node.is_up() {
             return Some(CampaignObstacle::NotRunning);
         }
@@ -166,12 +166,20 @@ impl<'a> ClusterOutlook<'a> {
 
     /// True if a server's log is too old to get a majority of the votes, even if all servers run.
     pub fn is_log_too_old_to_win(&self, node: &'a NodeView) -> bool {
+        !self.is_log_accepted_by_majority(node, |_| true)
+    }
+
+    /// True if the voters that satisfy `is_asked`, and would accept a server's log, are a majority.
+    pub(super) fn is_log_accepted_by_majority(
+        &self,
+        node: &'a NodeView,
+        is_asked: impl Fn(NodeId) -> bool,
+    ) -> bool {
         let would_accept_log = |id| {
-            self.cluster
-                .node(id)
-                .is_some_and(|voter| !self.would_refuse_log(voter, node))
+            let voter = self.cluster.node(id);
+            is_asked(id) && voter.is_some_and(|voter| !self.would_refuse_log(voter, node))
         };
-        !has_majority(&self.effective_configuration(node), would_accept_log)
+        has_majority(&self.effective_configuration(node), would_accept_log)
     }
 
     /// True if a voter would refuse a candidate because the candidate's log is older (§5.4.1).

@@ -10,9 +10,10 @@ use super::forecast::Feasibility;
 use super::wait::WaitReasonKind;
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
 use crate::explain::faults::reach::{ReachableVoters, has_majority};
+use crate::explain::memory::is_sent_by_leader;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::row_content::RowContent;
-use crate::playground::{NodeView, Place, RoleView};
+use crate::playground::{NodeView, Place, RoleView, Whereabouts};
 
 /// The number of rows in which the latest election is searched.
 const SEARCHED_ROWS: usize = 8;
@@ -40,6 +41,8 @@ pub enum NoLeaderReason {
     NoneRuns,
     /// No server can exchange messages with a majority.
     NoMajority,
+    /// Each voter that reaches a majority needs a vote that its log is too old for.
+    OldLogs,
     /// This server was removed and does not know it.
     Outsider(NodeId),
     /// Elections have failed again and again, and no server is sure to win the next one.
@@ -120,7 +123,7 @@ impl<'a> ClusterOutlook<'a> {
             return Some(NoLeaderReason::NoneRuns);
         }
 
-        if !running_nodes().any(|node| self.can_reach_majority(node)) {
+        if let Some(reason) = self.find_obstacle_to_all_elections() {
             // A candidate can still win with votes that were sent before the fault.
             let can_still_win = |node: &'a NodeView| {
                 matches!(node.role, RoleView::Candidate { .. })
@@ -130,7 +133,7 @@ impl<'a> ClusterOutlook<'a> {
             if running_nodes().any(can_still_win) {
                 return None;
             }
-            return Some(NoLeaderReason::NoMajority);
+            return Some(reason);
         }
 
         if let Some(outsider) = self.find_disruptive_outsider() {
@@ -144,6 +147,32 @@ impl<'a> ClusterOutlook<'a> {
             return None;
         }
         Some(NoLeaderReason::Failing(failure))
+    }
+
+    /// Returns why no server can win any later term, however its timers fall.
+    fn find_obstacle_to_all_elections(&self) -> Option<NoLeaderReason> {
+        let nodes = self.cluster.nodes.iter();
+        let mut connected_nodes: Vec<_> = nodes
+            .filter(|node| node.is_up() && self.can_reach_majority(node))
+            .collect();
+        if connected_nodes.is_empty() {
+            return Some(NoLeaderReason::NoMajority);
+        }
+
+        // The last messages of a leader can still change a log.
+        let mut messages = self.cluster.messages.iter();
+        let can_logs_change = messages.any(|message| {
+            message.whereabouts == Whereabouts::OnTheWire && is_sent_by_leader(&message.envelope)
+        });
+        connected_nodes.retain(|node| self.find_campaign_obstacle(node).is_none());
+        if connected_nodes.is_empty() || can_logs_change || !self.is_fully_observable() {
+            return None;
+        }
+
+        let can_win = |node: &'a NodeView| {
+            self.is_log_accepted_by_majority(node, |voter| self.faults().are_connected(node.id, voter))
+        };
+        (!connected_nodes.into_iter().any(can_win)).then_some(NoLeaderReason::OldLogs)
     }
 
     /// Returns a running server that was removed without knowing it, if its elections can disturb

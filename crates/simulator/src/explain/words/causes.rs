@@ -71,6 +71,11 @@ impl MissedHeartbeatReason {
             Self::Intercepted(leader) => format!("a heartbeat of {} was dropped or held", name(leader)),
             Self::Late(leader) => format!("the heartbeats of {} are slow", name(leader)),
             Self::Hasty(leader) => format!("the next heartbeat of {} comes too late", name(leader)),
+            Self::SlowClock(leader) => format!(
+                "the clock of {} is slow, so its heartbeats are rare",
+                name(leader)
+            ),
+            Self::FastClock => "its clock is fast, so it doesn't wait for the next heartbeat".to_owned(),
             Self::RemovedUnconfirmed => "it has not learned that its removal is committed".to_owned(),
             Self::Removed => "it was removed and doesn't know it, so it gets no heartbeats".to_owned(),
         }
@@ -166,6 +171,12 @@ impl WaitReasonKind {
             Self::Unconfirmed(leader) => format!("{} must first confirm that it still leads", name(leader)),
             Self::HeldUp(leader, ReplicationDelayReason::LaterTerm) => {
                 format!("{} doesn't know yet that its term is over", name(leader))
+            }
+            Self::HeldUp(leader, ReplicationDelayReason::IgnoredLaterTerm) => {
+                format!(
+                    "{} ignores that its term is over: step-down-on-higher-term is off",
+                    name(leader)
+                )
             }
             Self::HeldUp(_, ReplicationDelayReason::IgnoredTerm) => IGNORED_TERM.to_owned(),
             Self::HeldUp(_, ReplicationDelayReason::Blocked) => {

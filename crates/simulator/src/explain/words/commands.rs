@@ -147,7 +147,7 @@ fn describe_election_timeout_setting(min_ms: u64, max_ms: u64) -> LineDraft {
     new_cluster_action_line(format!("you set timeouts: {min_ms}–{max_ms} ms"))
         .with_long_form(format!("you set election timeouts: {min_ms}–{max_ms} ms"))
         .with_reason(
-            "Election timeouts are much longer than a message takes, and much shorter than the \
+            "Election timeouts must be much longer than a message takes, and much shorter than the \
              time between failures",
             "§5.6",
         )
@@ -156,7 +156,7 @@ fn describe_election_timeout_setting(min_ms: u64, max_ms: u64) -> LineDraft {
 /// Returns e.g. the line `you set heartbeats: every 50 ms`.
 fn describe_heartbeat_setting(interval_ms: u64) -> LineDraft {
     new_cluster_action_line(format!("you set heartbeats: every {interval_ms} ms")).with_reason(
-        "Heartbeats are frequent enough that no follower times out",
+        "Heartbeats must be frequent enough that no follower times out",
         "§5.2",
     )
 }
@@ -187,7 +187,10 @@ fn describe_snapshot_chunk_size(bytes: u64) -> LineDraft {
 /// Returns e.g. the line `you switch auto-promotion on`.
 fn describe_auto_promotion_switch(switch: Switch) -> LineDraft {
     new_cluster_action_line(format!("you switch auto-promotion {}", format_on_or_off(switch))).with_reason(
-        "A learner that has caught up can be promoted automatically",
+        match switch {
+            Switch::On => "A learner that has caught up can be promoted automatically",
+            Switch::Off => "A learner stays a learner until a command promotes it",
+        },
         "thesis §4.2.1",
     )
 }
@@ -199,7 +202,10 @@ fn describe_forwarding_switch(switch: Switch) -> LineDraft {
         format_on_or_off(switch)
     ))
     .with_reason(
-        "A follower can forward a request to the leader, and return the answer",
+        match switch {
+            Switch::On => "A follower can forward a request to the leader, and return the answer",
+            Switch::Off => "A follower refuses a request, and names the leader that it knows",
+        },
         "thesis §6.2",
     )
 }
@@ -213,8 +219,13 @@ fn describe_lease_switch(switch: Switch) -> LineDraft {
             Rule::LeaseNeedsCheckQuorum,
         ])
         .with_reason(
-            "With a lease, a leader answers reads without asking the others: a majority ignores other \
-         candidates for that time",
+            match switch {
+                Switch::On => {
+                    "With a lease, a leader answers reads without asking the others: a majority ignores \
+                     other candidates for that time"
+                }
+                Switch::Off => "Without a lease, a leader must confirm that it still leads before a read",
+            },
             "thesis §6.4.1",
         )
 }
@@ -223,7 +234,10 @@ fn describe_lease_switch(switch: Switch) -> LineDraft {
 fn describe_pre_vote_switch(switch: Switch) -> LineDraft {
     let effect = "before starting an election, a server asks if it could win";
     describe_extension_switch("PreVote", switch, effect).with_reason(
-        "With PreVote, a server asks if it would win before it increases its term",
+        match switch {
+            Switch::On => "With PreVote, a server asks if it would win before it increases its term",
+            Switch::Off => "Without PreVote, a server increases its term even if it can't win",
+        },
         "thesis §9.6",
     )
 }
@@ -234,8 +248,15 @@ fn describe_check_quorum_switch(switch: Switch) -> LineDraft {
     describe_extension_switch("CheckQuorum", switch, effect)
         .with_reason_premises(&[Rule::PromiseRunOut])
         .with_reason(
-            "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers \
-         with a leader ignore other candidates",
+            match switch {
+                Switch::On => {
+                    "With CheckQuorum, a leader steps down if it does not hear from a majority, and \
+                     followers with a leader ignore other candidates"
+                }
+                Switch::Off => {
+                    "Without CheckQuorum, a leader keeps its role even if it hears from no majority"
+                }
+            },
             "thesis §6.2, §4.2.3",
         )
 }
@@ -414,13 +435,13 @@ fn describe_clock_drift(node: ServerName<'_>, drift_ppm: i32) -> LineDraft {
     };
 
     LineDraft::new_user_action(Some(node), text)
-        .with_reason_premises(&[Rule::LeaseAllowsForDrift])
         .with_reason(
-            "A lease is shorter than the followers' waiting time, by the allowed clock drift: here a tenth",
-            "thesis §6.4.1",
+            "Each server measures all of its waiting times with its own clock",
+            "§5.6",
         )
+        .with_counterfactual_premise(Rule::LeaseAllowsForDrift)
         .with_counterfactual(
-            "With more drift, a leader can use a lease that its followers no longer respect.",
+            "If clocks differ by more than a tenth, a leader can use a lease that has ended.",
         )
 }
 
@@ -438,17 +459,17 @@ fn describe_compaction_settings(
         thresholds.push(format!("{count} bytes"));
     }
 
-    let draft = if thresholds.is_empty() {
-        new_cluster_action_line("you switch snapshots off".to_owned())
-    } else {
-        let interval = thresholds.join(", ");
-        new_cluster_action_line(format!("you set snapshots: every {interval}")).with_long_form(format!(
+    if thresholds.is_empty() {
+        return new_cluster_action_line("you switch snapshots off".to_owned())
+            .with_reason("Without snapshots, the log grows with every request", "§7");
+    }
+
+    let interval = thresholds.join(", ");
+    new_cluster_action_line(format!("you set snapshots: every {interval}"))
+        .with_long_form(format!(
             "you make servers take a snapshot every {interval}, and keep {retained_entries} old \
              entries in the log"
         ))
-    };
-
-    draft
         .with_reason(
             "The log grows with every request. After a snapshot, a server can discard the entries before it",
             "§7",
@@ -771,7 +792,7 @@ fn describe_disk_settings(node: Option<ServerName<'_>>, settings: &DiskSettings)
             Rule::PersistEntriesBeforeAcknowledging,
         ])
         .with_reason(
-            "Answers wait for the disk, so a slow disk slows down the cluster",
+            "Answers wait for the disk, so a slow disk can slow down the cluster",
             "thesis §10.2.1",
         )
 }

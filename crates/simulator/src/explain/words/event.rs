@@ -161,7 +161,9 @@ fn draft_event_line(
             follower,
             acknowledged,
             rejected,
-        } => replication::describe_follower_data_loss(server, name(follower), *acknowledged, *rejected),
+        } => {
+            replication::describe_follower_data_loss(memory, server, name(follower), *acknowledged, *rejected)
+        }
         Event::CommittedByCounting {
             through,
             copies,

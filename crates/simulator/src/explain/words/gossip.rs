@@ -10,13 +10,18 @@ use crate::playground::{Loss, Switch};
 
 /// Returns the line `you switch gossip on` or `you switch gossip off`.
 pub(crate) fn describe_gossip_switch(switch: Switch) -> LineDraft {
-    let text = match switch {
-        Switch::Off => "you switch gossip off",
-        Switch::On => "you switch gossip on",
+    let (text, reason) = match switch {
+        Switch::Off => (
+            "you switch gossip off",
+            "Without gossip, servers don't exchange lists of addresses",
+        ),
+        Switch::On => (
+            "you switch gossip on",
+            "With gossip, servers exchange the addresses that they know",
+        ),
     };
 
-    LineDraft::new_user_action(None, text.to_owned())
-        .with_reason("With gossip, servers exchange the addresses that they know", "")
+    LineDraft::new_user_action(None, text.to_owned()).with_reason(reason, "")
 }
 
 /// Returns e.g. the line `you make S1 forget S2's address`.

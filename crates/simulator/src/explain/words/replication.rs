@@ -386,21 +386,25 @@ pub(crate) fn describe_next_index_decreased(
 
 /// Returns e.g. the line `S2 lost acknowledged entries`.
 pub(crate) fn describe_follower_data_loss(
+    memory: &NarratorMemory,
     leader: ServerName<'_>,
     follower: ServerName<'_>,
     acknowledged_index: LogIndex,
     rejected_index: LogIndex,
 ) -> LineDraft {
+    let reason = match memory.find_rule_behind_data_loss() {
+        Some(rule) => format!("A follower must never lose acknowledged entries, but {rule} is off"),
+        None => {
+            "A follower acknowledges entries after they are on disk, so it must never lose them".to_owned()
+        }
+    };
+
     LineDraft::new_milestone(leader, format!("{follower} lost acknowledged entries"))
         .with_long_form(format!(
             "{follower} lost data: it had acknowledged entries up to {acknowledged_index}, and now \
              rejects entry {rejected_index}"
         ))
-        .with_reason_premises(&[Rule::PersistEntriesBeforeAcknowledging])
-        .with_reason(
-            "A follower acknowledges entries after they are on disk, so it must never lose them",
-            "§5.3",
-        )
+        .with_reason(&reason, "§5.3")
         .with_fact(format!("{follower} had acknowledged: up to {acknowledged_index}"))
         .with_fact(format!("{follower} rejected: entry {rejected_index}"))
         .with_counterfactual(format!(

@@ -149,3 +149,121 @@ fn a_commit_says_if_the_disk_of_its_leader_lacks_the_entry() {
     );
     assert_omits(&ask_why(5, 11, "write x=1; wait 200ms"), "own disk");
 }
+
+#[test]
+fn elections_that_no_server_can_win_are_not_called_ties() {
+    let mut ring = Keyboard::new(5, 9);
+    run_script(
+        &mut ring,
+        "wait 400ms; shape ring; wait 2s; crash leader; wait 3s",
+    );
+    let typed_logs = play(5, 42, "logs 1 1 1 / 1 1 / 1 / 1 down / 1 down; cut 1-3; wait 5s");
+
+    for mut keyboard in [ring, typed_logs] {
+        let reason = "No server can win: those that reach a majority have old logs";
+        assert_says(&headline_text(&keyboard), reason);
+        assert_omits(&story_row_texts(&keyboard).join("\n"), "split the vote");
+
+        let chain = format_explanation(keyboard.press("Enter"));
+        assert_says(&chain, reason);
+        assert_says(&chain, "You cut");
+        assert_omits(&chain, "random timeouts");
+    }
+}
+
+#[test]
+fn a_timeout_names_the_clock_that_caused_it() {
+    let chain = ask_why(5, 7, "drift leader -80%; wait 3s");
+    assert_says(&chain, "the clock of S3 is slow");
+    assert_says(&chain, "You make S3's clock 80 % slow");
+
+    let chain = ask_why(5, 7, "heartbeat 140; drift 2 90%; until a new leader");
+    assert_says(&chain, "its clock is fast");
+    assert_says(&chain, "You make S2's clock 90 % fast");
+}
+
+#[test]
+fn a_timeout_does_not_name_a_clock_that_made_no_difference() {
+    let chain = ask_why(5, 7, "drift leader -1%; heartbeat 400; until a new leader");
+    assert_says(&chain, "You set heartbeats");
+    assert_omits(&chain, "clock");
+}
+
+#[test]
+fn a_setting_cites_only_a_rule_that_applies() {
+    for (script, words) in [
+        ("heartbeat 400", "Heartbeats must be frequent enough"),
+        ("election-timeout 5..10", "Election timeouts must be"),
+        ("drift 1 50%", "with its own clock"),
+        ("prevote on; x=1; wait 100ms; prevote off", "Without PreVote"),
+        ("lease on; x=1; wait 100ms; lease off", "Without a lease"),
+    ] {
+        let mut keyboard = play(5, 42, script);
+        let step = keyboard
+            .press("Enter")
+            .app
+            .frame_input()
+            .explained_step()
+            .unwrap();
+        assert_says(&step.why.rule, words);
+    }
+}
+
+/// Returns the text of "Why?" for the last row that contains `words`.
+fn explain_row(mut keyboard: Keyboard, words: &str) -> String {
+    let rows = story_row_texts(&keyboard);
+    let row = rows.iter().rposition(|row| row.contains(words));
+    why::explain_story_row(
+        &mut keyboard.app.workspace,
+        row.unwrap_or_else(|| panic!("{rows:#?}")),
+    );
+    format_explanation(&keyboard)
+}
+
+#[test]
+fn lost_data_names_the_broken_rule() {
+    let keyboard = play(
+        3,
+        9,
+        "break truncate-only-on-conflict; reordering 50%; workload 50; wait 1s",
+    );
+    assert_says(
+        &explain_row(keyboard, "lost data"),
+        "You break the rule truncate-only-on-conflict",
+    );
+}
+
+#[test]
+fn a_lost_write_that_was_committed_is_not_called_impossible_to_commit() {
+    let script =
+        "break up-to-date-check; isolate 2; write x=1; wait 100ms; heal; elect 2; wait 300ms; wait 300ms";
+    let chain = explain_row(play(5, 42, script), "x=1");
+    assert_says(&chain, "x=1 is lost, although it was committed");
+    assert_omits(&chain, "never");
+}
+
+#[test]
+fn a_leader_that_ignores_higher_terms_is_not_called_unaware() {
+    let script = "break step-down-on-higher-term; isolate 3; wait 700ms; heal; write 3 x=1; wait 1s";
+    let screen = render_plain_text(&play(5, 7, script), 200, 50);
+    assert_says(&screen, "S3 ignores that its term is over");
+    assert_omits(&screen, "know yet");
+}
+
+#[test]
+fn a_follower_that_lost_an_unsaved_entry_names_its_slow_disk() {
+    let script = "disk 3 500; write x=1; wait 100ms; cut-power 3; wait 600ms; restart 3; wait 1s";
+    let chain = explain_row(play(3, 7, script), "S3 is behind");
+    assert_says(&chain, "You set S3's disk");
+    assert_says(&chain, "S3 loses entry 2");
+}
+
+#[test]
+fn only_a_leader_needs_copies() {
+    let mut keyboard = play(5, 42, "crash 1,2,3; write x=1; wait 100ms");
+    assert_says(&render_screen(&mut keyboard, 80, 24), "S5's copies (needs 3)");
+
+    let screen = render_screen(keyboard.press("4"), 80, 24);
+    assert_says(&screen, "S4's copies");
+    assert_omits(&screen, "copies (needs");
+}

@@ -1,10 +1,11 @@
-//! The chain of a violation names the faults that the harm needed, as far as its causes show them.
+//! The chain of a violation names every fault that the harm needed.
 //!
 //! The test replays a run without one of its faults at a time. If the harm is gone, the fault was
 //! needed. A rule that was off before the Story began is restored at the start instead.
 
 use std::time::Duration;
 
+use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::{shipped, shipped_names};
 use raft_play_files::teaching::without;
@@ -25,27 +26,6 @@ use crate::testing::{Keyboard, TestWorld};
 
 /// How long a run goes on after its last command.
 const AFTERMATH: Duration = Duration::from_secs(1);
-
-/// The counterexamples that also need a fault to which no recorded cause leads, such as a held message.
-const PARTLY_TRACED_RULES: [&str; 17] = [
-    "check-previous-entry",
-    "check-quorum-renews-lease",
-    "commit-within-request",
-    "configuration-at-append",
-    "ignore-old-responses",
-    "keep-vote-in-term",
-    "lease-starts-at-sending",
-    "noop-before-reads",
-    "persist-entries-before-acknowledging",
-    "read-starts-round",
-    "refuse-old-terms",
-    "refuse-only-without-effect",
-    "restarted-voter-quiet",
-    "session-serial-check",
-    "sessions-in-snapshot",
-    "snapshot-carries-configuration",
-    "truncate-only-on-conflict",
-];
 
 struct Run {
     name: String,
@@ -231,20 +211,7 @@ fn the_chain_of_each_counterexample_has_the_faults_that_it_needed() {
             commands: save.then,
         }
     });
-    let (partly_traced, traced): (Vec<Run>, Vec<Run>) =
-        runs.partition(|run| PARTLY_TRACED_RULES.contains(&run.name.as_str()));
-    assert_eq!(judge_runs(traced), stories.len() - PARTLY_TRACED_RULES.len());
-
-    // Each of these still names its rule.
-    for run in partly_traced {
-        let unnamed_faults = run.find_unnamed_faults().unwrap();
-        assert!(!unnamed_faults.is_empty(), "{} is fully traced", run.name);
-        assert!(
-            !unnamed_faults.iter().any(|fault| fault.contains(&run.name)),
-            "{}",
-            run.name
-        );
-    }
+    assert_eq!(judge_runs(runs), stories.len());
 }
 
 #[test]
@@ -333,4 +300,18 @@ fn a_stale_read_by_a_slow_clock_is_not_blamed_on_an_unrelated_rule() {
     assert!(step.text.contains("answers by its lease"), "{step:?}");
     assert!(!step.why.rule.contains("This rule is off"), "{step:?}");
     assert!(format_explanation(&keyboard).contains("clock 90 % slow"));
+}
+
+#[test]
+fn a_write_that_a_held_message_has_erased_names_that_message() {
+    let save = without::Counterexample::of(Rule::TruncateOnlyOnConflict)
+        .scene()
+        .unwrap()
+        .save;
+    let run = Run {
+        name: "truncate-only-on-conflict".to_owned(),
+        start: save.image,
+        commands: save.then,
+    };
+    assert_eq!(judge_runs([run]), 1);
 }

@@ -7,7 +7,7 @@ use super::{CauseContext, ElectionTriggers, ServerElectionTriggers, Silence};
 use crate::explain::cause::MissedHeartbeatReason;
 use crate::explain::faults::FaultKind;
 use crate::explain::memory::traffic::DeliveryProblem;
-use crate::playground::{Command, Settings};
+use crate::playground::{Clock, Command, Settings};
 
 impl ElectionTriggers {
     /// Returns why a server has not heard from any leader, or `None` if the trace shows no reason.
@@ -113,6 +113,10 @@ impl ElectionTriggers {
         if let Some(freeze) = faults.find_active_since(server.last_contact, &FaultKind::Frozen(leader)) {
             return Some(Silence::new(MissedHeartbeatReason::Frozen(leader), freeze.origin));
         }
+        let missed_count = missed_messages.map_or(0, |(_, count)| count);
+        if let Some(silence) = server.find_drifting_clock(context, id, leader, missed_count) {
+            return Some(silence);
+        }
         if let Some((silence, _)) = missed_messages {
             return Some(silence);
         }
@@ -150,6 +154,38 @@ impl ElectionTriggers {
 }
 
 impl ServerElectionTriggers {
+    /// Returns the drifting clock without which server `id` would have heard its leader in time.
+    fn find_drifting_clock(
+        &self,
+        context: CauseContext<'_>,
+        id: NodeId,
+        leader: NodeId,
+        missed_count: u32,
+    ) -> Option<Silence> {
+        let defaults = Settings::default();
+        let heartbeat = context.memory.heartbeat.unwrap_or(defaults.heartbeat);
+        let longest_gap = heartbeat * (missed_count + 1) + defaults.link.latency.max();
+        let timer_length = context.memory.node(id).expired_timer_length?;
+        let own_clock = Clock {
+            drift_ppm: context.memory.clock_drifts.get(&id).copied().unwrap_or(0),
+            ..Clock::default()
+        };
+
+        // With true clocks, a timer that outlasts the gap between two heartbeats never expires.
+        let (reason, clock) = if timer_length > longest_gap {
+            (
+                MissedHeartbeatReason::SlowClock(leader),
+                FaultKind::SlowClock(leader),
+            )
+        } else if timer_length > own_clock.lasting(longest_gap) {
+            (MissedHeartbeatReason::FastClock, FaultKind::FastClock(id))
+        } else {
+            return None;
+        };
+        let drift = context.faults.find_active_since(self.last_contact, &clock)?;
+        Some(Silence::new(reason, drift.origin))
+    }
+
     /// Returns the problem that has hit the most messages from a leader, and the number of them.
     fn find_most_common_delivery_problem(&self, leader: NodeId) -> Option<(Silence, u32)> {
         let from_leader = self.missed.iter().filter(|((sender, _), _)| *sender == leader);
