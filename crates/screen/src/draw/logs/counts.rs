@@ -70,12 +70,6 @@ fn find_counted_server<'a>(input: &FrameInput<'a>) -> Option<&'a NodeView> {
     }
 }
 
-/// True if a server counts copies toward a majority. A follower needs none: its leader tells it
-/// what is committed.
-const fn is_leader(node: &NodeView) -> bool {
-    matches!(node.role, RoleView::Leader { .. })
-}
-
 /// Returns the old and the new voters, if the selected server's last entry needs a majority of
 /// both.
 pub(super) fn find_joint_voters<'a>(input: &FrameInput<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
@@ -116,7 +110,6 @@ pub(super) fn draw_replica_counts(
     };
 
     if let Some([old_voters, new_voters]) = find_joint_voters(input)
-        && is_leader(node)
         && area.height > 1
         && table.shown.majority_of_voters
     {
@@ -161,7 +154,9 @@ impl<'t> ReplicaCounts<'t> {
     ) {
         // The label names the server, because its entries can differ from the leader's.
         let short_label = format!("{}'s copies", table.heading.format_name(self.node.id, input));
-        let shows_majority = table.shown.majority_of_servers && is_leader(self.node);
+        // A follower needs no copies, because its leader tells it what is committed.
+        let is_leader = matches!(self.node.role, RoleView::Leader { .. });
+        let shows_majority = table.shown.majority_of_servers && is_leader;
         let mut labels = vec![short_label.clone()];
         if shows_majority {
             let needed_majority = self.newest_count.format_needed_majority();
