@@ -57,7 +57,7 @@ fn check_remarks_on_an_omitted_note_only_in_a_users_scene() {
 
 #[test]
 fn check_remarks_on_an_omitted_note_of_a_scene_that_a_lecture_opens() {
-    let ran = run(&folder_with_lectures(), "check talk.md");
+    let ran = run(folder_with_lectures(), "check talk.md");
     assert!(
         ran.out.contains("remark: The lecture leaves out the end of"),
         "{}",

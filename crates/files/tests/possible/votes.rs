@@ -279,11 +279,9 @@ fn check_typed_logs(logs: &str, seed: u64, run_count: u64, coverage: &mut Covera
         }
     }
 
-    if has_votes {
-        if is_called_possible(logs) {
-            let answer = possible::ask(&start, Question::Occurs, &mut || true).unwrap();
-            assert_eq!(answer.answer, Verdict::Yes, "{logs}: {}", answer.reason);
-        }
+    if has_votes && is_called_possible(logs) {
+        let answer = possible::ask(&start, Question::Occurs, &mut || true).unwrap();
+        assert_eq!(answer.answer, Verdict::Yes, "{logs}: {}", answer.reason);
     }
 }
 

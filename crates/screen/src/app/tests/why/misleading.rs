@@ -157,12 +157,12 @@ fn elections_that_no_server_can_win_are_not_called_ties() {
         &mut ring,
         "wait 400ms; shape ring; wait 2s; crash leader; wait 3s",
     );
-    let typed_logs = play(5, 42, "logs 1 1 1 / 1 1 / 1 / 1 down / 1 down; cut 1-3; wait 5s");
+    let mut typed_logs = play(5, 42, "logs 1 1 1 / 1 1 / 1 / 1 down / 1 down; cut 1-3; wait 5s");
 
-    for mut keyboard in [ring, typed_logs] {
+    for keyboard in [&mut ring, &mut typed_logs] {
         let reason = "No server can win: those that reach a majority have old logs";
-        assert_says(&headline_text(&keyboard), reason);
-        assert_omits(&story_row_texts(&keyboard).join("\n"), "split the vote");
+        assert_says(&headline_text(keyboard), reason);
+        assert_omits(&story_row_texts(keyboard).join("\n"), "split the vote");
 
         let chain = format_explanation(keyboard.press("Enter"));
         assert_says(&chain, reason);
