@@ -157,6 +157,8 @@ fn a_doubtful_line_is_refused_with_the_likely_lines() {
         ("write x=2; crash leader", "two commands"),
         ("crash 2, then heal", "`crash 2`, and then `heal`"),
         ("log 3", "`node 3`"),
+        ("log S1", "`node 3`"),
+        ("log S2 = 1 1 2", "all its logs"),
         ("server 3", "`nodes 3`"),
         ("vote for S3", "`elect"),
         ("voter 3", "`promote 3`"),

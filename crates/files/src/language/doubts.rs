@@ -15,12 +15,21 @@ pub(super) fn find_doubt_about_word(first_word: &str, line: &CanonicalLine) -> O
     let word = normalize_name(first_word);
     let argument = line.arguments.strip_prefix("for ").unwrap_or(&line.arguments);
     let is_server = parse_server_word(argument).is_some() || argument == LEADER;
+    let mut words = argument.split([' ', ':', '=']);
+    let is_server_name =
+        |word: &str| word.starts_with(char::is_alphabetic) && parse_server_word(word).is_some();
+    let has_one_server =
+        words.next().is_some_and(is_server_name) && !words.any(is_server_name) && !argument.contains('/');
 
     Some(match line.name {
         "logs" if argument.parse::<u64>().is_ok() => format!(
             "`node {argument}` shows the log of a server. To begin a new cluster with only this log, \
              type `logs {argument} t{argument}`"
         ),
+        "logs" if is_server || (word == "log" && has_one_server) => {
+            "`node 3` shows the log of a server. `logs 1 / 1 1 2 / -` begins a new cluster with all its logs"
+                .to_owned()
+        }
         "nodes" if word == "server" && is_server => {
             format!("`node {argument}` shows a server, and `nodes {argument}` begins a new cluster")
         }
