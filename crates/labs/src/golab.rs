@@ -1,7 +1,7 @@
 //! The Go lab of MIT 6.5840, unchanged, on virtual time. `docs/GOLAB.md` describes it.
 //!
-//! A copy of the student's packages gets a few hooks ([`solution`]), and is built with the
-//! student's Go installation and a patched runtime ([`toolchain`]). The Go files are in
+//! A copy of the student's packages gets a few hooks (`solution`), and is built with the
+//! student's Go installation and a patched runtime (`toolchain`). The Go files are in
 //! `assets/golab`.
 //!
 //! `assets/golab/patches.ron` lists each patch with its reason. `testing/synctest` is not enough:

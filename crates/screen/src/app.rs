@@ -1,4 +1,4 @@
-//! The application. [`App`] routes input to its three parts, and builds frames from them.
+//! The application. [`App`] routes input to its workspace and its navigator, and builds frames from them.
 //!
 //! A host drives it with [`App::press_key`], [`App::update`] and [`App::tick`]. The same world,
 //! keys, actions and ticks always produce the same frames. Files are accessed only through the

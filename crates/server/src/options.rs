@@ -98,7 +98,7 @@ pub struct ServerOptions {
     pub(super) versions: Versions,
     /// Tests replace the clock to simulate sleep.
     pub(super) clock: MonotonicClock,
-    /// See [`require_distinct_addresses`].
+    /// See [`Self::require_distinct_addresses`].
     pub(super) needs_distinct_addresses: bool,
 }
 

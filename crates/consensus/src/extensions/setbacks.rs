@@ -18,7 +18,7 @@ const PAUSE_MAX: u32 = 30;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct SnapshotSendBackoffs {
     followers: BTreeMap<NodeId, SnapshotSendBackoff>,
-    /// Failing followers that the host has not fetched yet with [`take_failing_follower`].
+    /// Failing followers that the host has not fetched yet with `take_failing_follower`.
     unreported: Vec<NodeId>,
 }
 

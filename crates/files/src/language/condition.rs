@@ -89,7 +89,7 @@ enum ConditionTiming {
 }
 
 impl Condition {
-    /// Returns all facts in the [alternatives](Self::alternatives).
+    /// Returns all facts in the alternatives.
     pub fn facts(&self) -> impl Iterator<Item = &Fact> {
         self.alternatives
             .iter()

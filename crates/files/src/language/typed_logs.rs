@@ -1,7 +1,7 @@
 //! Parses logs as people write them on a board: `1 1 2 / 1 / 1 3`, or a table from a slide.
 //!
-//! This is the only parser for such logs. It splits a text into [`rows`], removes the row of
-//! [`indices`] and the indices of [`indexed`] entries, and parses each remaining [`row`] as a
+//! This is the only parser for such logs. It splits a text into `rows`, removes the row of
+//! `indices` and the indices of `indexed` entries, and parses each remaining `row` as a
 //! server. The notation is inferred from the shape of the text. If a text is ambiguous, the result
 //! says which reading was chosen.
 

@@ -1,4 +1,4 @@
-//! Builds a frame from the three parts of [`App`], and chooses the hints of its key bar.
+//! Builds a frame from the parts of [`App`], and chooses the hints of its key bar.
 
 use super::App;
 use super::handlers::exports;

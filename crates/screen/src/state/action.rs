@@ -13,7 +13,7 @@ use super::view::{Motion, Pane, Tab, ThemeName};
 use crate::cluster::speed::Speed;
 use crate::cluster::story::TimeDirection;
 
-/// A user action. Only [`App::update`](crate::app::App::update) executes actions.
+/// A user action. A host passes it to [`App::update`](crate::app::App::update).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Pauses or resumes time.

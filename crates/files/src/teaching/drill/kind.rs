@@ -1,5 +1,5 @@
 //! The twelve kinds of exercises, as generator 3 creates them: each case is a trap, in which a
-//! common mistake gives the wrong answer. Generator 4 uses the versions in [`mixed`].
+//! common mistake gives the wrong answer. Generator 4 uses the versions in `mixed`.
 //!
 //! Printed answer keys depend on these exercises. So the order and number of random draws, and the
 //! rows of each table, must not change. A row that is listed twice is twice as likely.
