@@ -188,6 +188,23 @@ fn a_doubtful_line_is_refused_with_the_likely_lines() {
 }
 
 #[test]
+fn a_file_with_one_wrong_line_gets_its_refusal() {
+    for (line, advice) in [
+        ("write x=2; crash leader", "two commands"),
+        ("log 3", "`node 3`"),
+        ("crahs leader", "Did you mean `crash`?"),
+        ("share", "--repl"),
+    ] {
+        let ran = run(folder_with(&[("script.txt", line)]), "run script.txt");
+        assert!(
+            ran.code == 2 && ran.error.contains(advice),
+            "{line}: {}",
+            ran.error
+        );
+    }
+}
+
+#[test]
 fn quotes_make_any_text_a_label() {
     let lines =
         r#"write "x = 1"; write 'a then crash 2' at S1; Propose(to: None, command: "x 5"); status json"#;

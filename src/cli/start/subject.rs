@@ -18,10 +18,13 @@ use raft_play_files::teaching::lookup::{
     Included, find_ambiguous_name_warning, find_included, is_included_lecture_or_task,
 };
 use raft_play_files::teaching::possible::State;
-use raft_play_files::teaching::slides::{has_markdown_extension, lecture_names, pack_lecture};
+use raft_play_files::teaching::slides::{
+    ParsedCommandScript, has_markdown_extension, lecture_names, pack_lecture,
+};
 
 use super::kind::{FileKind, contains_share_code};
 use super::script::ScriptText;
+use super::slides::with_compile_host;
 use crate::error::CliError;
 use crate::experiment;
 use crate::words::quote_for_shell;
@@ -129,7 +132,7 @@ pub(super) fn resolve_file_argument(
         FileKind::Markdown | FileKind::SceneList => {
             Ok(ResolvedFileArgument::Subject(RunSubject::Slides(file)))
         }
-        kind => Ok(resolve_file_contents(kind, file, text)?.unwrap_or(as_save)),
+        kind => Ok(resolve_file_contents(save_folders, kind, file, text)?.unwrap_or(as_save)),
     }
 }
 
@@ -175,7 +178,7 @@ fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<Resolve
             RunSubject::Loaded(Box::new(save_folders.parse_piped_save(&text, name)?))
         }
         kind => {
-            let resolved = resolve_file_contents(kind, name.to_owned(), text)?;
+            let resolved = resolve_file_contents(save_folders, kind, name.to_owned(), text)?;
             return Ok(resolved.expect("only a save has no meaning yet"));
         }
     };
@@ -197,6 +200,7 @@ fn parse_error_if_log_like(text: &str) -> Option<String> {
 /// Resolves the kinds of files that mean the same on disk and in a pipe. Returns `None` for the
 /// others, which the caller must load.
 fn resolve_file_contents(
+    save_folders: &SaveFolders,
     kind: FileKind,
     file: String,
     text: String,
@@ -233,17 +237,29 @@ fn resolve_file_contents(
             if text.trim().is_empty() || has_ron_extension {
                 return Ok(None);
             }
-            return Err(unknown_file_error(&file, &text));
+            return Err(unknown_file_error(save_folders, &file, &text));
         }
     };
     Ok(Some(resolved))
 }
 
 /// Returns the error for a file of no known kind, with a guess at what the user meant.
-fn unknown_file_error(file: &str, text: &str) -> CliError {
+fn unknown_file_error(save_folders: &SaveFolders, file: &str, text: &str) -> CliError {
     let name = neutralised(file);
     if let Some(mistake) = parse_error_if_log_like(text) {
         return CliError::Usage(format!("{name} seems to have typed logs. {mistake}"));
+    }
+
+    // A single line is more likely a mistyped command than a log.
+    if text.trim().lines().count() == 1
+        && let Ok(script) =
+            with_compile_host(save_folders, file, |host| ParsedCommandScript::parse(text, host))
+    {
+        let problem = match script.findings.first() {
+            Some(mistake) => mistake.to_string(),
+            None => "This command needs the screen, or the prompt: raft-play --repl".to_owned(),
+        };
+        return CliError::Usage(format!("{name} is not a save or a script. {problem}"));
     }
 
     let quoted_name = neutralised(&quote_for_shell(file));
@@ -267,7 +283,8 @@ fn resolve_name_without_file(
         // A lecture can be a list of scenes.
         None if name.contains(',') && !Path::new(name).exists() => RunSubject::Slides(name.to_owned()),
         None if names_only_an_experiment(save_folders, name) => {
-            let resolved = resolve_file_contents(FileKind::Experiment, name.to_owned(), String::new())?;
+            let resolved =
+                resolve_file_contents(save_folders, FileKind::Experiment, name.to_owned(), String::new())?;
             return Ok(resolved.expect("an experiment has a reader"));
         }
         None => {

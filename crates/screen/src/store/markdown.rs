@@ -90,7 +90,7 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
     /// Checks that `line` is a valid command for the view, such as `speed 2`.
     fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
-            and for the view `status`, `fields`, `zoom`, `node` and `speed`";
+            and for the view `status`, `fields`, `zoom`, `node` and `speed`. The prompt of `--repl` has the others";
         const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
         let command_name = line.split(' ').next().unwrap_or_default();

@@ -149,7 +149,10 @@ impl ParsedCommandScript {
             None => true,
         });
 
-        let ParsedCommandBlock { header, body } = new_script_compiler(Vec::new(), host).parse_block(&lines);
+        // A doubtful line is a command too, so that its author gets its refusal.
+        let mut compiler = new_script_compiler(Vec::new(), host);
+        compiler.reading = LineReading::Former;
+        let ParsedCommandBlock { header, body } = compiler.parse_block(&lines);
         let has_only_view_commands = body
             .iter()
             .all(|(_, statement)| matches!(statement, ScriptStatement::View(_)));
