@@ -35,11 +35,12 @@ fn run_at_each_entrance(logs: &str, line: &str) -> [(&'static str, Ran); 5] {
 
 /// Returns the commands that the Story names, without their outcomes, e.g. `write x=1 at S2`.
 fn list_story_commands(ran: &Ran) -> Vec<String> {
-    // A scene's requests come from a client, and not from the user.
+    // A scene's commands come from a client or a script, and not from the user.
     let story = ran
         .out
         .replace("A client writes", "You write")
-        .replace("A client reads", "You read");
+        .replace("A client reads", "You read")
+        .replace("Script: ", "You ");
     let rows = story.lines().filter_map(|line| line.split_once("  You "));
     rows.filter_map(|(_, row)| row.split(": ").next().map(str::to_owned))
         .collect()

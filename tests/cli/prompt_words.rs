@@ -230,11 +230,13 @@ fn the_help_lists_crash_but_not_quiz() {
 
 fn assert_listed_unless_screen_is_needed(names: &[&str]) {
     let listed = given("", "help commands").out;
+    let (rows, specialist_names) = listed.split_once("For specialists").unwrap();
     let is_listed = |name: &str| {
-        listed
-            .lines()
+        rows.lines()
             .any(|line| line.split_whitespace().next() == Some(name))
+            || specialist_names.split([' ', ',', '\n']).any(|word| word == name)
     };
+    assert!(rows.contains("Begin with these\n  propose"), "{listed}");
 
     for &name in names {
         let [_, example] = raft_play_screen::input::palette::find_syntax_and_example(name).unwrap();
