@@ -129,7 +129,7 @@ fn generated_lines_have_one_meaning() {
 
 #[test]
 fn a_request_with_its_server_has_one_meaning() {
-    assert_eq!(assert_has_one_meaning(LOGS, "write x = 7 on S1"), None);
+    assert_eq!(assert_has_one_meaning(LOGS, "write x = 7 at S1"), None);
 }
 
 #[test]
@@ -241,5 +241,6 @@ fn a_doubtful_line_in_a_new_recording_is_refused() {
     let recording = std::fs::read_to_string(&path).unwrap();
     std::fs::write(&path, recording + "\n```raft\nwrite x+=1\n```\n").unwrap();
     let checked = run(&folder, "check talk.md");
+    assert_ne!(checked.code, 0);
     assert!(checked.out.contains("can't calculate"), "{}", checked.out);
 }

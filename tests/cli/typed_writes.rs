@@ -67,6 +67,7 @@ fn screen_corrects_a_write_in_the_palette_and_in_the_dialog() {
 fn a_request_may_end_with_its_server() {
     let pairs = [
         ("write x=2 at S3", "write 3 x=2"),
+        ("write x=2 on S3", "write 3 x=2"),
         ("x = 2 via 3", "write 3 x=2"),
         ("write x=2 to the leader", "write leader x=2"),
         ("write 3 x=2 at node 3", "write 3 x=2"),
