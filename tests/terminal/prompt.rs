@@ -193,6 +193,16 @@ fn a_hint_shows_a_surprising_meaning_before_enter() {
 }
 
 #[test]
+fn a_pasted_tab_separates_a_write_from_its_comment() {
+    let mut person = Person::starts(&START);
+    person
+        .sees("raft>")
+        .types("write d=1\t# note\r")
+        .sees("You write d=1 at S5");
+    person.types("quit\r").leaves(0);
+}
+
+#[test]
 fn the_history_survives_a_restart() {
     let mut person = Person::starts(&START);
     person
