@@ -33,7 +33,7 @@ const HEARTBEAT_OFFSET: Duration = Duration::from_millis(12);
 const NOTE_GAP: Duration = Duration::from_millis(1);
 const NANOS_PER_MILLI: u64 = 1_000_000;
 
-/// What goes wrong at the end of a counterexample.
+/// The harm at the end of a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Harm {
     /// Two leaders in a term.

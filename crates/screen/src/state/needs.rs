@@ -1,4 +1,4 @@
-//! What each action needs before its handler may run.
+//! The conditions under which each action's handler may run.
 //!
 //! [`Action::needs`] has no wildcard arm, so the compiler asks these questions about every new action.
 

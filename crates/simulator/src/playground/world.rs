@@ -480,7 +480,7 @@ impl<M: Inspect + Default> World<M> {
         self.checks.earlier_and_latest()
     }
 
-    /// Returns the state machine's mistake behind the violation that has stopped time, if there is one.
+    /// Returns the state machine's mistake, if such a mistake has caused the violation that stopped time.
     #[doc(hidden)]
     pub fn find_state_machine_mistake(&mut self) -> Option<Arc<StateMachineFinding>> {
         let violation = self.violation()?.clone();

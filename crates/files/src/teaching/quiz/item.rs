@@ -59,7 +59,7 @@ impl From<Exercise> for Item {
 }
 
 impl CourseStep {
-    /// Returns the drill exercise that a course step asks, if any.
+    /// Returns the drill exercise of a course step, or `None` for another kind of step.
     pub fn drill_exercise(&self) -> Option<&drill::exercise::DrillExercise> {
         self.drill.as_deref()
     }
