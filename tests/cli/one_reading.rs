@@ -231,6 +231,14 @@ fn logs_of_a_file_get_the_spaces_and_terms_of_typed_logs() {
 }
 
 #[test]
+fn a_task_whose_logs_are_possible_only_in_the_former_reading_is_graded() {
+    let task = r#"(title: "T", start: "1:x = 3 c2 / 1:x = 3 / 1:x = 3", goals: ["a leader"])"#;
+    let folder = folder_with(&[("task.ron", task), ("solution.ron", "(until: 1, commands: [])")]);
+    let graded = run(&folder, "grade task.ron solution.ron");
+    assert_eq!(graded.code, 0, "{}{}", graded.out, graded.error);
+}
+
+#[test]
 fn a_doubtful_line_in_a_new_recording_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let lines = "write \"x+=1\"\nnote Look.\nsave talk.md\n";

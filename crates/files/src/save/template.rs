@@ -33,11 +33,17 @@ impl Template {
         let file = parse_save_file(text, name)?;
 
         // Validate the cluster once, so that `with_seed` does not have to start it.
-        validate_and_build_save(file.clone(), text, name, MachineVtable::key_value())?;
-        Ok(Self {
+        let validation = validate_and_build_save(file.clone(), text, name, MachineVtable::key_value());
+        let template = Self {
             file: Arc::new(file),
             name: name.to_owned(),
-        })
+        };
+        match validation {
+            Ok(_) => Ok(template),
+            // Logs such as `1:x = 3 c2` are possible only in the former reading. A task with them
+            // must still open, or its solutions could not be graded.
+            Err(error) => template.with_former_logs().ok_or(error),
+        }
     }
 
     /// Parses the `start` field of a larger file: a save such as `(nodes: 5)`, the name of a
