@@ -9,7 +9,7 @@ use std::sync::Arc;
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
-use super::quorum::{self, Election};
+use super::quorum::{self, Election, Threshold};
 use crate::types::{
     ChangeRefusal, ClientRequest, ClusterTime, Configuration, ElectionOrigin, LogIndex, LogPosition,
     MessageKind, NodeId, ProposalId, ProposalOutcome, ProposalRefusal, Round, Term, TransferRefusal,
@@ -508,19 +508,20 @@ pub struct Tally {
 
 impl Tally {
     /// True if the candidate has every majority that it needs.
-    pub fn is_won(&self) -> bool {
-        self.result(&self.refused) == Election::Won
+    pub fn is_won(&self, threshold: Threshold) -> bool {
+        self.result(threshold, &self.refused) == Election::Won
     }
 
     /// True if the refusal of this voter made it impossible for the candidate to win.
-    pub fn is_lost_by(&self, voter: NodeId) -> bool {
+    pub fn is_lost_by(&self, voter: NodeId, threshold: Threshold) -> bool {
         let mut refused_before = self.refused.clone();
         refused_before.remove(&voter);
-        self.result(&self.refused) == Election::Lost && self.result(&refused_before) != Election::Lost
+        self.result(threshold, &self.refused) == Election::Lost
+            && self.result(threshold, &refused_before) != Election::Lost
     }
 
-    fn result(&self, refused: &BTreeSet<NodeId>) -> Election {
-        quorum::election(&self.configuration, &self.granted, refused)
+    fn result(&self, threshold: Threshold, refused: &BTreeSet<NodeId>) -> Election {
+        quorum::election(&self.configuration, threshold, &self.granted, refused)
     }
 }
 

@@ -27,6 +27,7 @@ use std::sync::Arc;
 
 use crate::event::{IgnoreReason, Observer, Quiet, Tally};
 use crate::extensions::forwarding::SeenRequests;
+use crate::quorum::Threshold;
 use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::state::{CatchUp, Leader, Role, Transfer};
@@ -75,6 +76,11 @@ impl Raft {
             deciding.voters.append(&mut deciding.learners);
         }
         deciding
+    }
+
+    /// §5.2, §5.3: a decision needs a majority, because any two majorities share a server.
+    pub(super) fn threshold(&self) -> Threshold {
+        Threshold::from_rules(self.rules())
     }
 
     /// §6: in a joint configuration, a decision needs a majority of the old voters and a majority

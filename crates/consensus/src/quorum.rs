@@ -4,7 +4,37 @@ use std::collections::BTreeSet;
 
 use smallvec::SmallVec;
 
-use crate::types::{Configuration, LogIndex, NodeId, majority_of};
+use crate::rule::{Rule, RuleSet};
+use crate::types::{Configuration, LogIndex, NodeId};
+
+/// How many voters are enough for an election, a commit or a read.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Threshold {
+    /// More than half of them.
+    #[default]
+    Majority,
+    /// Half of them, rounded up. This is unsafe for an even number of voters.
+    Half,
+}
+
+impl Threshold {
+    /// Returns the threshold of a server that follows these rules.
+    pub const fn from_rules(rules: RuleSet) -> Self {
+        if rules.keeps(Rule::Majority) {
+            Self::Majority
+        } else {
+            Self::Half
+        }
+    }
+
+    /// Returns how many of `voter_count` voters are enough. That is at least one.
+    pub fn count_needed(self, voter_count: usize) -> usize {
+        match self {
+            Self::Majority => voter_count / 2 + 1,
+            Self::Half => voter_count.div_ceil(2).max(1),
+        }
+    }
+}
 
 /// Result of an election so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -20,13 +50,14 @@ pub enum Election {
 /// Returns the result of an election for the servers that granted and refused their votes.
 pub fn election(
     configuration: &Configuration,
+    threshold: Threshold,
     granted: &BTreeSet<NodeId>,
     refused: &BTreeSet<NodeId>,
 ) -> Election {
     // §6: a joint configuration needs both majorities. If one of them is lost, the election is lost.
     configuration
         .electorates()
-        .map(|voters| election_result_for_voters(voters, granted, refused))
+        .map(|voters| election_result_for_voters(voters, threshold, granted, refused))
         .fold(Election::Won, Election::and)
 }
 
@@ -44,11 +75,12 @@ impl Election {
 /// Returns the result for one voter set. Without voters the election is never won.
 fn election_result_for_voters(
     voters: &BTreeSet<NodeId>,
+    threshold: Threshold,
     granted: &BTreeSet<NodeId>,
     refused: &BTreeSet<NodeId>,
 ) -> Election {
     let count = |votes: &BTreeSet<NodeId>| voters.intersection(votes).count();
-    let needed = majority_of(voters);
+    let needed = threshold.count_needed(voters.len());
     if count(granted) >= needed {
         Election::Won
     } else if voters.len() - count(refused) < needed {
@@ -60,14 +92,22 @@ fn election_result_for_voters(
 
 /// Returns the highest index that is replicated to a majority of each voter set. `matched` returns the
 /// match index of a voter.
-pub fn committed(configuration: &Configuration, matched: impl Fn(NodeId) -> LogIndex) -> LogIndex {
-    agreed(configuration, matched)
+pub fn committed(
+    configuration: &Configuration,
+    threshold: Threshold,
+    matched: impl Fn(NodeId) -> LogIndex,
+) -> LogIndex {
+    agreed(configuration, threshold, matched)
 }
 
 /// Returns the highest value such that a majority of each voter set has at least this value.
-pub fn agreed<T: Ord + Copy + Default>(configuration: &Configuration, value: impl Fn(NodeId) -> T) -> T {
+pub fn agreed<T: Ord + Copy + Default>(
+    configuration: &Configuration,
+    threshold: Threshold,
+    value: impl Fn(NodeId) -> T,
+) -> T {
     let voter_sets = configuration.electorates();
-    let reached = voter_sets.map(|voters| highest_value_reached_by_majority(voters, &value));
+    let reached = voter_sets.map(|voters| highest_value_reached_by_majority(voters, threshold, &value));
     reached.min().unwrap_or_default()
 }
 
@@ -75,12 +115,14 @@ pub fn agreed<T: Ord + Copy + Default>(configuration: &Configuration, value: imp
 /// voters it is the default value.
 fn highest_value_reached_by_majority<T: Ord + Copy + Default>(
     voters: &BTreeSet<NodeId>,
+    threshold: Threshold,
     value: &impl Fn(NodeId) -> T,
 ) -> T {
     // Sort in descending order, and take the last value of the first majority: 5 in `[7, 5, 2]`.
     let mut values: SmallVec<[T; 9]> = voters.iter().map(|&id| value(id)).collect();
     values.sort_unstable_by(|left, right| right.cmp(left));
-    values.get(majority_of(voters) - 1).copied().unwrap_or_default()
+    let needed = threshold.count_needed(voters.len());
+    values.get(needed - 1).copied().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -88,6 +130,13 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn half_differs_from_a_majority_only_for_an_even_number_of_voters() {
+        let needed = |threshold: Threshold| [0, 1, 2, 3, 4, 5].map(|count| threshold.count_needed(count));
+        assert_eq!(needed(Threshold::Majority), [1, 1, 2, 2, 3, 3]);
+        assert_eq!(needed(Threshold::Half), [1, 1, 1, 2, 2, 3]);
+    }
 
     proptest! {
         /// Compares the result with the definition: the largest index that a majority has.
@@ -97,7 +146,7 @@ mod tests {
             let matched = |id: NodeId| LogIndex::new(indices[usize::try_from(id.number()).unwrap() - 1]);
             let holders = |index: u64| indices.iter().filter(|&&other| other >= index).count();
             let expected = (0..8).rev().find(|&index| holders(index) * 2 > indices.len()).unwrap();
-            prop_assert_eq!(committed(&configuration, matched), LogIndex::new(expected));
+            prop_assert_eq!(committed(&configuration, Threshold::Majority, matched), LogIndex::new(expected));
         }
 
         /// The remaining votes can't change the result of a decided election.
@@ -115,7 +164,7 @@ mod tests {
             } else {
                 Election::Open
             };
-            prop_assert_eq!(election(&configuration, &granted, &refused), expected);
+            prop_assert_eq!(election(&configuration, Threshold::Majority, &granted, &refused), expected);
         }
     }
 
@@ -135,7 +184,7 @@ mod tests {
             let (granted, refused) = (ids(&granted), ids(&refused));
             let [old, new] = [old, new].map(|voters| Configuration::of_voters(ids(&voters)));
             let joint = Configuration { outgoing: Some(old.voters.clone()), ..new.clone() };
-            let alone = [&old, &new].map(|one| election(one, &granted, &refused));
+            let alone = [&old, &new].map(|one| election(one, Threshold::Majority, &granted, &refused));
             let expected = if alone.contains(&Election::Lost) {
                 Election::Lost
             } else if alone.contains(&Election::Open) {
@@ -143,10 +192,10 @@ mod tests {
             } else {
                 Election::Won
             };
-            prop_assert_eq!(election(&joint, &granted, &refused), expected);
+            prop_assert_eq!(election(&joint, Threshold::Majority, &granted, &refused), expected);
             let matched = |id: NodeId| LogIndex::new(indices[usize::try_from(id.number()).unwrap()]);
-            let least = committed(&old, matched).min(committed(&new, matched));
-            prop_assert_eq!(committed(&joint, matched), least);
+            let least = committed(&old, Threshold::Majority, matched).min(committed(&new, Threshold::Majority, matched));
+            prop_assert_eq!(committed(&joint, Threshold::Majority, matched), least);
         }
     }
 
@@ -154,10 +203,18 @@ mod tests {
     fn an_election_needs_voters_and_counts_only_them() {
         let outsider = BTreeSet::from([NodeId::new(9)]);
         assert_ne!(
-            election(&Configuration::default(), &outsider, &BTreeSet::new()),
+            election(
+                &Configuration::default(),
+                Threshold::Majority,
+                &outsider,
+                &BTreeSet::new()
+            ),
             Election::Won
         );
         let single = Configuration::of_voters([NodeId::new(1)]);
-        assert_eq!(election(&single, &outsider, &BTreeSet::new()), Election::Open);
+        assert_eq!(
+            election(&single, Threshold::Majority, &outsider, &BTreeSet::new()),
+            Election::Open
+        );
     }
 }

@@ -127,6 +127,8 @@ rules! {
         "A server obeys no request and counts no vote of an earlier term";
     KeepVoteInTerm, "keep-vote-in-term", Safety, "§5.2",
         "A server keeps its vote until its term ends, also when it hears from a leader";
+    Majority, "majority", Safety, "§5.2, §5.3",
+        "An election or a commit needs more than half of the voters, so that any two such groups overlap";
 }
 
 impl Rule {
@@ -167,6 +169,7 @@ impl Rule {
             Self::RefusalKeepsTimer => 1 << 62,
             Self::RefuseOldTerms => 1 << 61,
             Self::KeepVoteInTerm => 1 << 60,
+            Self::Majority => 1 << 29,
             _ => 1 << self as u64,
         }
     }

@@ -40,7 +40,7 @@ fn commit_index_of_voters(bencher: Bencher, voters: u64) {
     bencher.bench_local(|| {
         number += 1;
         let matched = |id: NodeId| LogIndex::new(id.number().wrapping_mul(number) % 97);
-        quorum::committed(black_box(&configuration), matched)
+        quorum::committed(black_box(&configuration), quorum::Threshold::Majority, matched)
     });
 }
 

@@ -51,6 +51,7 @@ fn proof(rule: Rule) -> Proof {
             P::ElectedByMajority,
             P::CommitsWhatItCan,
         ]),
+        Rule::Majority => Proof::Falls(&[P::ElectedByMajority, P::CommitOnDurableQuorum]),
         Rule::UpToDateCheck => Proof::Falls(&[P::LeaderCompleteness]),
         Rule::OneVotePerTerm => Proof::Falls(&[P::VoteUnique, P::ElectionSafety]),
         Rule::StepDownOnHigherTerm => Proof::Stops(who_is_asked_in_a_higher_term_votes),

@@ -91,7 +91,12 @@ impl Raft {
     /// True if the leader heard from a majority of each voter set within the last election timeout.
     fn has_heard_quorum(&self, leader: &Leader) -> bool {
         let heard = self.recently_heard_from(leader);
-        quorum::election(&self.deciding_configuration(), &heard, &BTreeSet::new()) == Election::Won
+        quorum::election(
+            &self.deciding_configuration(),
+            self.threshold(),
+            &heard,
+            &BTreeSet::new(),
+        ) == Election::Won
     }
 
     /// Thesis §6.2: a leader that does not hear from a majority steps down, so that clients look

@@ -169,7 +169,7 @@ impl Raft {
         if leader.reading.open.is_empty() {
             return;
         }
-        let majority_round = quorum::agreed(&self.deciding_configuration(), |peer| {
+        let majority_round = quorum::agreed(&self.deciding_configuration(), self.threshold(), |peer| {
             self.latest_round_answered_by(leader, peer)
         });
 

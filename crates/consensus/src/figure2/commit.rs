@@ -33,7 +33,7 @@ impl Raft {
             }
         };
         let deciding = self.deciding_configuration();
-        let through = quorum::committed(&deciding, matched);
+        let through = quorum::committed(&deciding, self.threshold(), matched);
         if through <= self.state.volatile.commit {
             return;
         }

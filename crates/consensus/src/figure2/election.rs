@@ -271,6 +271,7 @@ impl Raft {
         };
         match quorum::election(
             &self.deciding_configuration(),
+            self.threshold(),
             &candidate.granted,
             &candidate.refused,
         ) {

@@ -575,7 +575,7 @@ impl<'a> AnnotationBuilder<'a> {
         }
 
         let count = match configuration {
-            Some(configuration) => Count::in_configuration(configuration, holders),
+            Some(configuration) => Count::in_configuration(configuration, self.cluster.threshold(), holders),
             None => Count::of(holders, self.node, self.cluster),
         };
         let copies = count.format_out_of_total();

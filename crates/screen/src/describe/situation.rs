@@ -275,7 +275,7 @@ fn describe_single_leader(
 ) -> StyledSentence {
     let names = story.names();
     let members = outlook.effective_configuration(leader);
-    let reachable = Count::in_configuration(&members, &reach.reached);
+    let reachable = Count::in_configuration(&members, outlook.cluster.threshold(), &reach.reached);
     if let Some(text) = describe_joint_consensus_leader(leader, reach, reachable, names) {
         return vec![plain_part(text)];
     }

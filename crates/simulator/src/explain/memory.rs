@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{
     AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition, Message,
     MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
@@ -273,6 +274,13 @@ impl NarratorMemory {
             .is_some_and(|members| !members.is_member(id))
     }
 
+    /// Returns the number of voters in the newest leader's configuration, or else that of all servers.
+    pub(super) fn count_voters(&self) -> usize {
+        let leader = self.find_highest_term_leader().map(|id| self.node(id));
+        let members = leader.and_then(|leader| leader.members.as_ref());
+        members.map_or(self.nodes.len(), |members| members.voters.len())
+    }
+
     /// Returns the configuration of a candidate, given the other voters that it asks for votes.
     pub(super) fn infer_candidate_configuration(
         &self,
@@ -330,6 +338,11 @@ impl NarratorMemory {
     /// Returns the rules that are on.
     pub(super) const fn rules(&self) -> RuleSet {
         self.rules
+    }
+
+    /// Returns how many voters are enough under these rules.
+    pub(super) const fn threshold(&self) -> Threshold {
+        Threshold::from_rules(self.rules)
     }
 
     /// Returns true if all acknowledged entries are on disk. False if one of the rules that ensure

@@ -16,7 +16,7 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
-use super::faults::reach::{ReachableVoters, apply_rules_to_members, has_majority};
+use super::faults::reach::{ReachableVoters, apply_rules_to_members};
 use super::faults::{FaultHistory, FaultKind};
 use super::memory::NarratorMemory;
 use super::memory::traffic::{DeliveryProblem, DeliveryProblemMemory};
@@ -38,7 +38,7 @@ impl TraceFacts {
         let mut restart_times = BTreeMap::new();
         for server in memory.lifeline_states() {
             let node = memory.node(server.id);
-            if let Some(time) = node.last_contact_time(server.id) {
+            if let Some(time) = node.last_contact_time(server.id, &memory.faults) {
                 contact_times.insert(server.id, time);
             }
             if let Some(time) = node.restarted_at {
@@ -186,7 +186,8 @@ impl<'a> ClusterOutlook<'a> {
 
     fn can_reach_majority(&self, node: &'a NodeView) -> bool {
         let members = self.effective_configuration(node);
-        has_majority(&members, |voter| self.faults().are_connected(node.id, voter))
+        self.faults()
+            .has_majority(&members, |voter| self.faults().are_connected(node.id, voter))
     }
 
     /// True if a server would not enter this higher term, because the rule for that is off.

@@ -26,7 +26,8 @@ pub fn budget(rule: Rule) -> u64 {
         | Rule::JointNeedsBothMajorities
         | Rule::LearnersDoNotCount
         | Rule::SnapshotCarriesConfiguration
-        | Rule::CommitWithinRequest => 400,
+        | Rule::CommitWithinRequest
+        | Rule::Majority => 400,
         Rule::CommitOwnTermOnly
         | Rule::PromiseRunOut
         | Rule::RestartedVoterQuiet

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{
     Configuration, Envelope, LogIndex, LogPosition, NodeId, Term, VirtualTime, WriteSequence,
 };
@@ -159,6 +160,11 @@ impl ClusterView {
     pub fn majority(&self) -> usize {
         self.configuration()
             .map_or(self.nodes.len() / 2 + 1, Configuration::majority)
+    }
+
+    /// Returns how many voters are enough under the cluster's rules.
+    pub const fn threshold(&self) -> Threshold {
+        Threshold::from_rules(self.settings.rules)
     }
 
     /// Returns a node's membership in the [cluster's configuration](Self::configuration).

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::types::{Configuration, NodeId, majority_of};
+use raft_consensus::quorum::Threshold;
+use raft_consensus::types::{Configuration, NodeId};
 use raft_simulator::explain::ClusterOutlook;
 use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
@@ -28,10 +29,10 @@ pub(crate) struct QuorumCount {
 
 impl QuorumCount {
     /// Counts how many of `voters` are among `nodes`.
-    fn new(voters: &BTreeSet<NodeId>, nodes: &BTreeSet<NodeId>) -> Self {
+    fn new(voters: &BTreeSet<NodeId>, threshold: Threshold, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
             has: voters.intersection(nodes).count(),
-            needs: majority_of(voters),
+            needs: threshold.count_needed(voters.len()),
             of: voters.len(),
         }
     }
@@ -57,19 +58,23 @@ impl Count {
             .configuration_of(counting_node)
             .and_then(|configuration| configuration.outgoing.as_ref());
         Self {
-            voters: QuorumCount::new(&members.voters, nodes),
-            outgoing: old_voters.map(|old_voters| QuorumCount::new(old_voters, nodes)),
+            voters: QuorumCount::new(&members.voters, cluster.threshold(), nodes),
+            outgoing: old_voters.map(|old_voters| QuorumCount::new(old_voters, cluster.threshold(), nodes)),
         }
     }
 
     /// Counts the voters of a configuration among `nodes`.
-    pub(crate) fn in_configuration(configuration: &Configuration, nodes: &BTreeSet<NodeId>) -> Self {
+    pub(crate) fn in_configuration(
+        configuration: &Configuration,
+        threshold: Threshold,
+        nodes: &BTreeSet<NodeId>,
+    ) -> Self {
         Self {
-            voters: QuorumCount::new(&configuration.voters, nodes),
+            voters: QuorumCount::new(&configuration.voters, threshold, nodes),
             outgoing: configuration
                 .outgoing
                 .as_ref()
-                .map(|old_voters| QuorumCount::new(old_voters, nodes)),
+                .map(|old_voters| QuorumCount::new(old_voters, threshold, nodes)),
         }
     }
 

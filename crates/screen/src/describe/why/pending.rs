@@ -87,7 +87,7 @@ fn add_missing_majority(
     // The row stops counting when it is closed, so count from the lines.
     let (holders, last_change_line) = find_holders_and_last_change(story, entry, append_line..passed_lines);
     let members = request.effective_configuration(&story.line_facts(last_change_line).lifelines);
-    let count = Count::in_configuration(&members, &holders);
+    let count = Count::in_configuration(&members, request.threshold, &holders);
     let copies = format_count(count.voters.has, "copy", "copies");
 
     let text = match count.outgoing {
@@ -98,10 +98,10 @@ fn add_missing_majority(
         None if holders.is_empty() => format!(
             "{} is on no disk yet, and needs {} copies",
             entry.name,
-            members.majority()
+            count.needs()
         ),
         None if !count.voters.is_enough() => {
-            format!("{} has {copies}, and needs {}", entry.name, members.majority())
+            format!("{} has {copies}, and needs {}", entry.name, count.needs())
         }
         // It has enough copies, so something else decides.
         _ => {

@@ -7,7 +7,6 @@ use raft_consensus::{Quiet, Rule, VoteRefusal};
 
 use super::{ElectionAttempt, VoteDelay, VoteExchange, VoteExchangeStage, VoterDecision};
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind, StoryLineId};
-use crate::explain::faults::reach::{find_decisive_obstacle, has_majority};
 use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, USUAL_ROUND_TRIP};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::memory::traffic::DeliveryProblem;
@@ -48,7 +47,7 @@ impl ElectionAttempt {
         }
 
         let obstacles = self.find_vote_obstacles(memory, ended_at);
-        let mut kind = self.find_decisive_failure_kind(&obstacles)?;
+        let mut kind = self.find_decisive_failure_kind(&obstacles, memory)?;
 
         // It is no tie if a rival has only failed because its requests or votes were lost, or if the
         // candidate would have failed without any rival.
@@ -112,7 +111,7 @@ impl ElectionAttempt {
             kind => kind.is_none_or(|kind| kind > ElectionFailureKind::OldLog),
         };
         let compares_logs = memory.keeps_rule(Rule::UpToDateCheck) && memory.keeps_rule(Rule::LastTermFirst);
-        compares_logs && !has_majority(&self.members, could_vote)
+        compares_logs && !memory.faults.has_majority(&self.members, could_vote)
     }
 
     /// Returns the failure and the line of its fault, if lost or dropped messages have cost this
@@ -128,7 +127,11 @@ impl ElectionAttempt {
         // A rival that starts this late would have got the request first, if that had arrived.
         let mut rivals = memory.elections.attempts_in_term(self.term);
         let was_ahead = rivals.any(|rival| rival.started_at.since(self.started_at) > USUAL_ROUND_TRIP);
-        if !was_ahead && !self.find_decisive_failure_kind(&obstacles).is_some_and(is_loss) {
+        if !was_ahead
+            && !self
+                .find_decisive_failure_kind(&obstacles, memory)
+                .is_some_and(is_loss)
+        {
             return None;
         }
 
@@ -155,12 +158,13 @@ impl ElectionAttempt {
     fn find_decisive_failure_kind(
         &self,
         obstacles: &BTreeMap<NodeId, VoteObstacle>,
+        memory: &NarratorMemory,
     ) -> Option<ElectionFailureKind> {
         let kinds = obstacles
             .iter()
             .map(|(voter, obstacle)| (*voter, obstacle.kind))
             .collect();
-        let decisive_kind = find_decisive_obstacle(&self.members, &kinds)?;
+        let decisive_kind = memory.faults.find_decisive_obstacle(&self.members, &kinds)?;
 
         // If servers ignore higher terms, each enters a term only by voting for itself. A split
         // vote or a taken term is then only a symptom.

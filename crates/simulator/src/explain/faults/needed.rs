@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId};
 
-use super::reach::has_majority;
 use super::{FaultHistory, FaultKind, SLOW_MESSAGE, SLOW_SYNC};
 use crate::explain::cause::StoryLineId;
 
@@ -56,41 +55,42 @@ pub(crate) fn is_delayed_beyond<'a>(
     total_delay > limit
 }
 
-/// Returns the lines of the faults that are needed to delay a majority beyond `waited`, latest
-/// first.
-///
-/// If the obstacles leave a majority, all faults are returned. If several sets would do, earlier
-/// faults are preferred, because the later ones have changed nothing.
-pub(crate) fn find_faults_needed_to_stall_quorum(
-    members: &Configuration,
-    obstacles: &BTreeMap<NodeId, Vec<VoterObstacle>>,
-    waited: Duration,
-) -> Vec<StoryLineId> {
-    let all_faults: BTreeSet<StoryLineId> = obstacles
-        .values()
-        .flatten()
-        .filter_map(|obstacle| obstacle.origin)
-        .collect();
-
-    // Leave out each fault in turn, latest first. Put it back if a majority is in time without it.
-    let mut needed_faults = all_faults.clone();
-    for fault in all_faults.into_iter().rev() {
-        needed_faults.remove(&fault);
-
-        let is_remaining =
-            |obstacle: &&VoterObstacle| obstacle.origin.is_none_or(|line| needed_faults.contains(&line));
-        let is_in_time = |voter| {
-            let voter_obstacles = obstacles.get(&voter).into_iter().flatten();
-            !is_delayed_beyond(voter_obstacles.filter(is_remaining), waited)
-        };
-        if has_majority(members, is_in_time) {
-            needed_faults.insert(fault);
-        }
-    }
-    needed_faults.into_iter().rev().collect()
-}
-
 impl FaultHistory {
+    /// Returns the lines of the faults that are needed to delay a majority beyond `waited`, latest
+    /// first.
+    ///
+    /// If the obstacles leave a majority, all faults are returned. If several sets would do, earlier
+    /// faults are preferred, because the later ones have changed nothing.
+    pub(crate) fn find_faults_needed_to_stall_quorum(
+        &self,
+        members: &Configuration,
+        obstacles: &BTreeMap<NodeId, Vec<VoterObstacle>>,
+        waited: Duration,
+    ) -> Vec<StoryLineId> {
+        let all_faults: BTreeSet<StoryLineId> = obstacles
+            .values()
+            .flatten()
+            .filter_map(|obstacle| obstacle.origin)
+            .collect();
+
+        // Leave out each fault in turn, latest first. Put it back if a majority is in time without it.
+        let mut needed_faults = all_faults.clone();
+        for fault in all_faults.into_iter().rev() {
+            needed_faults.remove(&fault);
+
+            let is_remaining =
+                |obstacle: &&VoterObstacle| obstacle.origin.is_none_or(|line| needed_faults.contains(&line));
+            let is_in_time = |voter| {
+                let voter_obstacles = obstacles.get(&voter).into_iter().flatten();
+                !is_delayed_beyond(voter_obstacles.filter(is_remaining), waited)
+            };
+            if self.has_majority(members, is_in_time) {
+                needed_faults.insert(fault);
+            }
+        }
+        needed_faults.into_iter().rev().collect()
+    }
+
     /// Returns the lines of the needed faults that keep a leader from a majority for the time
     /// `waited`.
     ///
@@ -109,10 +109,10 @@ impl FaultHistory {
         }
 
         let is_in_time = |voter| !is_delayed_beyond(&obstacles[&voter], waited);
-        if has_majority(members, is_in_time) {
+        if self.has_majority(members, is_in_time) {
             return None;
         }
-        Some(find_faults_needed_to_stall_quorum(members, &obstacles, waited))
+        Some(self.find_faults_needed_to_stall_quorum(members, &obstacles, waited))
     }
 
     /// Returns the faults that block either direction between a leader and a voter.

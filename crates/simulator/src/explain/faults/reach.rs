@@ -4,11 +4,12 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_consensus::types::{Configuration, NodeId, majority_of};
+use raft_consensus::quorum::Threshold;
+use raft_consensus::types::{Configuration, NodeId};
 use raft_consensus::{Rule, RuleSet};
 
-use super::FaultHistory;
-use super::needed::{VoterObstacle, find_faults_needed_to_stall_quorum};
+use super::needed::VoterObstacle;
+use super::{FaultHistory, FaultKind};
 use crate::explain::cause::StoryLineId;
 
 /// The voters with which a server can exchange messages.
@@ -36,14 +37,6 @@ pub enum LostContactDirection {
     Mixed,
 }
 
-/// True if the voters that satisfy `is_counted` are a majority of each voter set of `members`.
-pub(crate) fn has_majority(members: &Configuration, is_counted: impl Fn(NodeId) -> bool) -> bool {
-    members.electorates().all(|voters| {
-        let count = voters.iter().filter(|voter| is_counted(**voter)).count();
-        count >= majority_of(voters)
-    })
-}
-
 /// Returns the configuration by which a server with these `members` counts majorities. It differs
 /// only if a rule about majorities is off.
 pub(crate) fn apply_rules_to_members(
@@ -60,24 +53,42 @@ pub(crate) fn apply_rules_to_members(
     members
 }
 
-/// Returns the kind of obstacle that costs the majority, or `None` if a majority remains.
-///
-/// Voters are left out in the order of their obstacles' kinds, until no majority is left.
-pub(crate) fn find_decisive_obstacle<K: Copy + Ord>(
-    members: &Configuration,
-    obstacles: &BTreeMap<NodeId, K>,
-) -> Option<K> {
-    let sorted_kinds: BTreeSet<K> = obstacles.values().copied().collect();
-    for kind in sorted_kinds {
-        let is_remaining = |voter| obstacles.get(&voter).is_none_or(|obstacle| *obstacle > kind);
-        if !has_majority(members, is_remaining) {
-            return Some(kind);
+impl FaultHistory {
+    /// Returns how many voters are enough, given the rules that are off.
+    pub fn threshold(&self) -> Threshold {
+        match self.find_active(&FaultKind::RuleOff(Rule::Majority)) {
+            Some(_) => Threshold::Half,
+            None => Threshold::Majority,
         }
     }
-    None
-}
 
-impl FaultHistory {
+    /// True if the voters that satisfy `is_counted` reach the [threshold](Self::threshold) in each voter
+    /// set of `members`.
+    pub(crate) fn has_majority(&self, members: &Configuration, is_counted: impl Fn(NodeId) -> bool) -> bool {
+        members.electorates().all(|voters| {
+            let count = voters.iter().filter(|voter| is_counted(**voter)).count();
+            count >= self.threshold().count_needed(voters.len())
+        })
+    }
+
+    /// Returns the kind of obstacle that costs the majority, or `None` if a majority remains.
+    ///
+    /// Voters are left out in the order of their obstacles' kinds, until no majority is left.
+    pub(crate) fn find_decisive_obstacle<K: Copy + Ord>(
+        &self,
+        members: &Configuration,
+        obstacles: &BTreeMap<NodeId, K>,
+    ) -> Option<K> {
+        let sorted_kinds: BTreeSet<K> = obstacles.values().copied().collect();
+        for kind in sorted_kinds {
+            let is_remaining = |voter| obstacles.get(&voter).is_none_or(|obstacle| *obstacle > kind);
+            if !self.has_majority(members, is_remaining) {
+                return Some(kind);
+            }
+        }
+        None
+    }
+
     /// True if a message of `from` can have an effect on `to`: both run, and no fault blocks the
     /// link.
     pub fn can_deliver(&self, from: NodeId, to: NodeId) -> bool {
@@ -108,7 +119,7 @@ impl FaultHistory {
             .iter()
             .map(|voter| (*voter, self.find_blocking_obstacles(server, *voter)))
             .collect();
-        let mut origins = find_faults_needed_to_stall_quorum(members, &obstacles, Duration::ZERO);
+        let mut origins = self.find_faults_needed_to_stall_quorum(members, &obstacles, Duration::ZERO);
 
         // Put the decisive fault first: the latest one without which the server would have its
         // majority. The faults are latest first, the sort is stable, and `false` sorts first.
@@ -117,11 +128,11 @@ impl FaultHistory {
                 let mut blockers = obstacles.get(&voter).into_iter().flatten();
                 blockers.all(|blocker| blocker.origin == Some(*origin))
             };
-            !has_majority(members, is_reachable_without_fault)
+            !self.has_majority(members, is_reachable_without_fault)
         });
 
         ReachableVoters {
-            is_enough: has_majority(members, |voter| reached.contains(&voter)),
+            is_enough: self.has_majority(members, |voter| reached.contains(&voter)),
             reached,
             direction,
             origins,

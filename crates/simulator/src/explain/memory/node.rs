@@ -11,8 +11,7 @@ use raft_consensus::types::{
 use raft_consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
 
 use crate::explain::decision::ConsistencyCheck;
-use crate::explain::faults::SLOW_SYNC;
-use crate::explain::faults::reach::has_majority;
+use crate::explain::faults::{FaultHistory, SLOW_SYNC};
 use crate::playground::{Condition, NodeView, RoleView, Timer};
 
 /// Maximum number of remembered entries per server.
@@ -213,7 +212,7 @@ impl NarratorNodeMemory {
     }
 
     /// Returns when this server last heard a leader or, if it leads, a majority.
-    pub(crate) fn last_contact_time(&self, own_id: NodeId) -> Option<VirtualTime> {
+    pub(crate) fn last_contact_time(&self, own_id: NodeId, faults: &FaultHistory) -> Option<VirtualTime> {
         if self.role_name() != RoleName::Leader {
             return self.leader_heard_at;
         }
@@ -222,7 +221,7 @@ impl NarratorNodeMemory {
         // itself.
         let members = self.members.as_ref()?;
         let has_majority_since = |time: &VirtualTime| {
-            has_majority(members, |voter| {
+            faults.has_majority(members, |voter| {
                 let answer_time = self.answer_times.get(&voter);
                 voter == own_id || answer_time.is_some_and(|answered_at| answered_at >= time)
             })

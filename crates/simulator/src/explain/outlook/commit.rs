@@ -9,7 +9,6 @@ use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, 
 use super::ClusterOutlook;
 use crate::explain::cause::StoryLineId;
 use crate::explain::faults::needed::{VoterObstacle, is_delayed_beyond};
-use crate::explain::faults::reach::has_majority;
 use crate::explain::faults::{FaultKind, SLOW_MESSAGE, SLOW_SYNC};
 use crate::explain::memory::traffic::{UndeliveredEntryRange, entry_range_of_message};
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
@@ -193,9 +192,11 @@ impl<'a> ClusterOutlook<'a> {
 
         // Prefer the old entry if it only looks committed, because a majority has it.
         let holders = leader.find_acknowledging_servers(first_uncommitted);
-        let is_on_majority = has_majority(&self.effective_configuration(leader), |voter| {
-            holders.contains(&voter)
-        });
+        let is_on_majority = self
+            .faults()
+            .has_majority(&self.effective_configuration(leader), |voter| {
+                holders.contains(&voter)
+            });
         if is_on_majority && !self.cluster.is_committed(leader, first_uncommitted) {
             return Some(first_uncommitted);
         }

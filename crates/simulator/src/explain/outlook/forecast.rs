@@ -12,7 +12,6 @@ use raft_consensus::types::{NodeId, Term};
 
 use self::race::VoteForecaster;
 use super::ClusterOutlook;
-use crate::explain::faults::reach::has_majority;
 use crate::playground::NodeView;
 
 /// The prospects of a server in one term.
@@ -108,7 +107,7 @@ impl<'a> ClusterOutlook<'a> {
 
         // Find the best chance that a majority of the votes has. Better chances sort first.
         let is_reached_by_majority = |chance: &Feasibility| {
-            has_majority(&members, |voter| {
+            self.faults().has_majority(&members, |voter| {
                 vote_chances
                     .get(&voter)
                     .is_some_and(|vote_chance| vote_chance <= chance)
@@ -179,7 +178,8 @@ impl<'a> ClusterOutlook<'a> {
             let voter = self.cluster.node(id);
             is_asked(id) && voter.is_some_and(|voter| !self.would_refuse_log(voter, node))
         };
-        has_majority(&self.effective_configuration(node), would_accept_log)
+        self.faults()
+            .has_majority(&self.effective_configuration(node), would_accept_log)
     }
 
     /// True if a voter would refuse a candidate because the candidate's log is older (§5.4.1).

@@ -9,7 +9,7 @@ use super::ClusterOutlook;
 use super::forecast::Feasibility;
 use super::wait::WaitReasonKind;
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
-use crate::explain::faults::reach::{ReachableVoters, has_majority};
+use crate::explain::faults::reach::ReachableVoters;
 use crate::explain::memory::is_sent_by_leader;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::row_content::RowContent;
@@ -105,7 +105,10 @@ impl<'a> ClusterOutlook<'a> {
                 .node(voter)
                 .is_none_or(|node| node.term <= leader.term)
         };
-        if has_majority(&self.effective_configuration(leader), accepts_term) {
+        if self
+            .faults()
+            .has_majority(&self.effective_configuration(leader), accepts_term)
+        {
             return false;
         }
 

@@ -13,8 +13,7 @@ use super::commit::{
     find_first_uncommitted_in_term,
 };
 use crate::explain::cause::StoryLineId;
-use crate::explain::faults::needed::find_faults_needed_to_stall_quorum;
-use crate::explain::faults::reach::{ReachableVoters, find_decisive_obstacle, has_majority};
+use crate::explain::faults::reach::ReachableVoters;
 use crate::explain::faults::{FaultHistory, FaultKind, SLOW_MESSAGE};
 use crate::explain::line_facts::{LifelineRole, LineFacts, RequestContent};
 use crate::explain::story::row_content::TrackedRequest;
@@ -255,7 +254,10 @@ impl<'a> ClusterOutlook<'a> {
         }
 
         let members = self.effective_configuration(leader);
-        let decisive_holdup = find_decisive_obstacle(&members, &holdups).map(|ranked| ranked.holdup);
+        let decisive_holdup = self
+            .faults()
+            .find_decisive_obstacle(&members, &holdups)
+            .map(|ranked| ranked.holdup);
 
         // Unreachable voters are the reason if they cost the majority, or if the messages are
         // unknown.
@@ -273,7 +275,9 @@ impl<'a> ClusterOutlook<'a> {
                     None,
                 ));
             }
-            let needed_faults = find_faults_needed_to_stall_quorum(&members, &obstacles, waited);
+            let needed_faults = self
+                .faults()
+                .find_faults_needed_to_stall_quorum(&members, &obstacles, waited);
             return Some(build_reason_from_needed_faults(
                 leader.id,
                 holdup,
@@ -289,7 +293,10 @@ impl<'a> ClusterOutlook<'a> {
                 ReplicationStage::Request(_) | ReplicationStage::Disk(_) | ReplicationStage::Answer(_)
             )
         };
-        if has_majority(&members, |voter| stages.get(&voter).is_none_or(is_under_way)) {
+        if self
+            .faults()
+            .has_majority(&members, |voter| stages.get(&voter).is_none_or(is_under_way))
+        {
             return Some(WaitReason::new(WaitReasonKind::OnTheWay, None));
         }
         None

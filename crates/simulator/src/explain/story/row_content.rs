@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 use std::sync::Arc;
 
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
 
 use crate::explain::cause::{
@@ -165,6 +166,8 @@ pub struct TrackedRequest {
     pub holders: BTreeSet<NodeId>,
     /// The configuration whose majority can commit the entry, if it is known.
     pub members: Option<Arc<Configuration>>,
+    /// How many of those voters are enough.
+    pub threshold: Threshold,
     /// The reason that the server has given for a refusal.
     pub refusal: Option<String>,
     /// The lines of the request's steps.
@@ -270,7 +273,7 @@ impl TrackedRequest {
         if configuration.is_joint() {
             return None;
         }
-        Some(configuration.majority())
+        Some(self.threshold.count_needed(configuration.voters.len()))
     }
 
     /// Returns the request's status, which follows from the fate of its entry and from its answer.

@@ -116,7 +116,7 @@ pub(crate) fn describe_command(
         Command::Lease(switch) => describe_lease_switch(*switch),
         Command::PreVote(switch) => describe_pre_vote_switch(*switch),
         Command::CheckQuorum(switch) => describe_check_quorum_switch(*switch),
-        Command::Break(rule) => describe_broken_rule(*rule),
+        Command::Break(rule) => describe_broken_rule(memory, *rule),
         Command::Keep(rule) => describe_restored_rule(memory, *rule),
 
         // Manual control
@@ -262,10 +262,17 @@ fn describe_check_quorum_switch(switch: Switch) -> LineDraft {
 }
 
 /// Describes that the user switched a rule of Raft off: `you break one-vote-per-term`.
-fn describe_broken_rule(rule: Rule) -> LineDraft {
+fn describe_broken_rule(memory: &NarratorMemory, rule: Rule) -> LineDraft {
+    let remark = match memory.count_voters() {
+        count if rule == Rule::Majority && count % 2 == 1 => {
+            format!(". Nothing changes: half of {count} voters, rounded up, is still a majority")
+        }
+        _ => String::new(),
+    };
+
     let reason = format!("This rule no longer applies: {}", rule.sentence());
     new_cluster_action_line(format!("you break {rule}"))
-        .with_long_form(format!("you break the rule {rule}"))
+        .with_long_form(format!("you break the rule {rule}{remark}"))
         .with_reason(&reason, rule.section())
 }
 

@@ -29,7 +29,7 @@ pub(crate) fn describe_leader_commit(
     let leader_term = state.term;
     let entry = memory.entry(leader.id, through);
     let entry_term = entry.map_or(leader_term, |entry| entry.term);
-    let majority = voters / 2 + 1;
+    let majority = memory.threshold().count_needed(voters);
 
     let long_range = format_log_range(memory, wording, leader.id, first, through);
     let short_range = format_range_briefly(wording, first, through, entry);
@@ -82,6 +82,11 @@ pub(crate) fn describe_leader_commit(
         draft = draft.with_unconditional_counterfactual(
             "The rule is broken on purpose. Otherwise it would have waited for an entry of its own term.",
         );
+    }
+
+    let is_only_half = 2 * copies == voters && !memory.keeps_rule(Rule::Majority);
+    if is_only_half && !is_reported_as_unsafe {
+        draft = draft.with_breakable_rule(Rule::Majority);
     }
 
     let entry_name = format_log_range(memory, wording, leader.id, through, through);

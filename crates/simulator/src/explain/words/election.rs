@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
 use raft_consensus::{RoleName, Rule, RuleSet, Tally, Verdict, VoteRefusal};
 
@@ -254,9 +255,13 @@ fn format_unreachable_clause(
 }
 
 /// Describes that a candidate's vote for itself now counts: `S2 has its own vote on disk`.
-pub(crate) fn describe_self_vote_saved(candidate: ServerName<'_>, tally: &Tally) -> LineDraft {
+pub(crate) fn describe_self_vote_saved(
+    candidate: ServerName<'_>,
+    tally: &Tally,
+    threshold: Threshold,
+) -> LineDraft {
     LineDraft::new_routine(candidate, format!("{candidate} has its own vote on disk"))
-        .with_vote_tally(candidate.names, tally)
+        .with_vote_tally(candidate.names, tally, threshold)
         .with_breakable_rule(Rule::PersistVoteBeforeAnswering)
 }
 
@@ -436,13 +441,14 @@ pub(crate) fn describe_vote_counted(
     voter: ServerName<'_>,
     verdict: Verdict,
     tally: &Tally,
+    threshold: Threshold,
 ) -> LineDraft {
     let vote_count = format_voter_count(&tally.configuration, &tally.granted);
     let draft = match verdict {
         Verdict::Granted => {
             LineDraft::new_routine(candidate, format!("{candidate} has {voter}'s vote: {vote_count}"))
         }
-        Verdict::Refused if tally.is_lost_by(voter.id) => LineDraft::new_step(
+        Verdict::Refused if tally.is_lost_by(voter.id, threshold) => LineDraft::new_step(
             candidate,
             format!("{candidate} can't win term {} any more", tally.term),
         )
@@ -458,7 +464,7 @@ pub(crate) fn describe_vote_counted(
     };
 
     draft
-        .with_vote_tally(candidate.names, tally)
+        .with_vote_tally(candidate.names, tally, threshold)
         .with_reason("A candidate needs the votes of a majority", "§5.2")
 }
 
@@ -481,7 +487,7 @@ pub(crate) fn describe_election_won(
     let short = format!("{leader} leads term {term}, elected by {supporters}");
     let draft = LineDraft::new_milestone(leader, short)
         .with_timeline_mark(Mark::Leader)
-        .with_vote_tally(leader.names, tally)
+        .with_vote_tally(leader.names, tally, memory.threshold())
         .with_fact(format!("{leader}'s last entry: {last_entry}"))
         .with_entry_index(last_entry.index.next());
 
@@ -510,17 +516,22 @@ pub(crate) fn describe_election_won(
         format!(" A rule is off, so a server may vote twice, and another one may win term {term}, too.")
     };
 
+    let draft = if tally.is_won(Threshold::Majority) || memory.keeps_rule(Rule::Majority) {
+        draft.with_reason(
+            "A candidate with the votes of a majority becomes the leader of its term",
+            "§5.2",
+        )
+    } else {
+        draft.with_breakable_rule(Rule::Majority)
+    };
+
     draft
         .with_long_form(format!(
             "{leader} leads term {term}, elected by {supporters} ({vote_count})"
         ))
-        .with_reason(
-            "A candidate with the votes of a majority becomes the leader of its term",
-            "§5.2",
-        )
         .with_counterfactual(format!(
             "With fewer than {} votes, it would still be waiting.{note_on_rivals}",
-            tally.configuration.majority()
+            memory.threshold().count_needed(tally.configuration.voters.len())
         ))
 }
 

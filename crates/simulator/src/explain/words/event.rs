@@ -83,10 +83,10 @@ fn draft_event_line(
             protection::describe_pre_vote_refused(server, name(candidate), *reason)
         }
         Event::PreVoteCounted { from, verdict, tally } => {
-            protection::describe_pre_vote_counted(server, name(from), *verdict, tally)
+            protection::describe_pre_vote_counted(server, name(from), *verdict, tally, memory.threshold())
         }
         Event::Stayed { reason } => protection::describe_timeout_without_election(memory, server, *reason),
-        Event::LostQuorum { heard } => protection::describe_quorum_lost(server, heard),
+        Event::LostQuorum { heard } => protection::describe_quorum_lost(server, heard, memory.threshold()),
         Event::TransferStarted {
             target,
             matched,
@@ -95,7 +95,9 @@ fn draft_event_line(
         Event::TransferAsked { target } => protection::describe_timeout_now_sent(server, name(target)),
         Event::TransferAborted { target } => protection::describe_transfer_aborted(server, name(target)),
         Event::TransferRefused { reason } => protection::describe_transfer_refused(memory, server, *reason),
-        Event::OwnVoteCounted { tally } => election::describe_self_vote_saved(server, tally),
+        Event::OwnVoteCounted { tally } => {
+            election::describe_self_vote_saved(server, tally, memory.threshold())
+        }
         Event::VoteGranted {
             candidate,
             theirs: candidate_last,
@@ -105,7 +107,7 @@ fn draft_event_line(
             election::describe_vote_refused(server, name(candidate), *reason)
         }
         Event::VoteCounted { from, verdict, tally } => {
-            election::describe_vote_counted(server, name(from), *verdict, tally)
+            election::describe_vote_counted(server, name(from), *verdict, tally, memory.threshold())
         }
         Event::BecameLeader { tally, last } => election::describe_election_won(memory, server, tally, *last),
         Event::AdoptedTerm {
@@ -175,7 +177,15 @@ fn draft_event_line(
             before,
             after,
             cause,
-        } => membership::describe_configuration_appended(wording, server, *index, before, after, *cause),
+        } => membership::describe_configuration_appended(
+            wording,
+            server,
+            *index,
+            before,
+            after,
+            *cause,
+            memory.threshold(),
+        ),
         Event::PassedOn { leader, request, .. } => {
             forwarding::describe_forwarded_request(wording, server, name(leader), request)
         }
@@ -201,7 +211,7 @@ fn draft_event_line(
         Event::WaitingReadsRefused { count } => reads::describe_waiting_reads_refused(server, *count),
         Event::ChangeRefused { reason } => membership::describe_change_refused(server, *reason),
         Event::ConfigurationChanged { before, after } => {
-            membership::describe_configuration_changed(server, before, after)
+            membership::describe_configuration_changed(server, before, after, memory.threshold())
         }
         Event::RemovedItself { index } => membership::describe_step_down_as_non_voter(server, *index),
         Event::CaughtUp {

@@ -1,6 +1,7 @@
 //! A builder for lines of the story.
 
-use raft_consensus::types::{LogIndex, NodeId, majority_of};
+use raft_consensus::quorum::Threshold;
+use raft_consensus::types::{LogIndex, NodeId};
 use raft_consensus::{Rule, RuleSet, Tally};
 
 use super::state_change::find_state_change;
@@ -175,11 +176,11 @@ impl LineDraft {
     }
 
     /// Adds the votes of an election as facts: `granted: S1 S2`, `denied: S3`, `needed: 2 of 3`.
-    pub(crate) fn with_vote_tally(self, names: &ServerNames, tally: &Tally) -> Self {
+    pub(crate) fn with_vote_tally(self, names: &ServerNames, tally: &Tally, threshold: Threshold) -> Self {
         let granted = format_servers_or_count(names, &tally.granted);
         let denied = format_servers_or_count(names, &tally.refused);
-        let majority = tally.configuration.majority();
         let voter_count = tally.configuration.voters.len();
+        let majority = threshold.count_needed(voter_count);
         let draft = self
             .with_fact(format!("granted: {granted}"))
             .with_fact(format!("denied: {denied}"))
@@ -190,7 +191,7 @@ impl LineDraft {
             None => draft,
             Some(old_voters) => draft.with_fact(format!(
                 "needed of the old voters: {} of {}",
-                majority_of(old_voters),
+                threshold.count_needed(old_voters.len()),
                 format_servers_or_count(names, old_voters)
             )),
         }

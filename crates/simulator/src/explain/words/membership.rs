@@ -1,6 +1,7 @@
 //! Texts for membership changes (§6, thesis chapter 4).
 
-use raft_consensus::types::{Configuration, LogIndex, majority_of};
+use raft_consensus::quorum::Threshold;
+use raft_consensus::types::{Configuration, LogIndex};
 use raft_consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
 
 use super::line_draft::LineDraft;
@@ -16,6 +17,7 @@ pub(crate) fn describe_configuration_appended(
     before: &Configuration,
     after: &Configuration,
     cause: ChangeCause,
+    threshold: Threshold,
 ) -> LineDraft {
     let (long_form_suffix, justification) = match cause {
         ChangeCause::Proposal(_) if after.is_joint() => (
@@ -33,7 +35,7 @@ pub(crate) fn describe_configuration_appended(
         ),
     };
 
-    let required_majorities = format_required_majorities(leader.names, after);
+    let required_majorities = format_required_majorities(leader.names, after, threshold);
     let members = format_members_with_roles(leader.names, after);
     let change = wording.describe_membership_change(Some(before), after);
     let before = format_members_with_roles(leader.names, before);
@@ -75,13 +77,17 @@ fn format_members_with_roles(names: &ServerNames, configuration: &Configuration)
 }
 
 /// Returns e.g. `2 of S1 S2 S3`, or `2 of S2 S3 S4 and 2 of S1 S2 S3` during joint consensus.
-pub(crate) fn format_required_majorities(names: &ServerNames, configuration: &Configuration) -> String {
+pub(crate) fn format_required_majorities(
+    names: &ServerNames,
+    configuration: &Configuration,
+    threshold: Threshold,
+) -> String {
     let majorities: Vec<String> = configuration
         .electorates()
         .map(|voters| {
             format!(
                 "{} of {}",
-                majority_of(voters),
+                threshold.count_needed(voters.len()),
                 format_servers_or_count(names, voters)
             )
         })
@@ -94,6 +100,7 @@ pub(crate) fn describe_configuration_changed(
     server: ServerName<'_>,
     before: &Configuration,
     after: &Configuration,
+    threshold: Threshold,
 ) -> LineDraft {
     let new_status = if after.is_voter(server.id) {
         "a voter"
@@ -103,7 +110,7 @@ pub(crate) fn describe_configuration_changed(
         "not a member"
     };
 
-    let required_majorities = format_required_majorities(server.names, after);
+    let required_majorities = format_required_majorities(server.names, after, threshold);
     let members = format_members_with_roles(server.names, after);
     let before = format_members_with_roles(server.names, before);
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 use raft_consensus::{Quiet, Rule, Tally, TransferRefusal, Verdict, VoteRefusal};
 
@@ -127,10 +128,11 @@ pub(crate) fn describe_pre_vote_counted(
     voter: ServerName<'_>,
     verdict: Verdict,
     tally: &Tally,
+    threshold: Threshold,
 ) -> LineDraft {
     let vote_count = format_voter_count(&tally.configuration, &tally.granted);
     let draft = match verdict {
-        Verdict::Granted if tally.is_won() => {
+        Verdict::Granted if tally.is_won(threshold) => {
             LineDraft::new_step(candidate, format!("{candidate} has pre-votes from {vote_count}"))
         }
         Verdict::Granted => LineDraft::new_routine(
@@ -143,10 +145,12 @@ pub(crate) fn describe_pre_vote_counted(
         ),
     };
 
-    draft.with_vote_tally(candidate.names, tally).with_reason(
-        "A pre-candidate starts an election once a majority would vote for it",
-        "thesis §9.6",
-    )
+    draft
+        .with_vote_tally(candidate.names, tally, threshold)
+        .with_reason(
+            "A pre-candidate starts an election once a majority would vote for it",
+            "thesis §9.6",
+        )
 }
 
 /// Says in a few words why a server won't vote or campaign, e.g. `it hears a leader`.
@@ -257,7 +261,7 @@ pub(crate) fn describe_timeout_without_election(
 /// Describes a leader that fails CheckQuorum: `S1 steps down: it hears 2 of 5`.
 ///
 /// `tally` lists the servers that the leader has heard from as granted votes.
-pub(crate) fn describe_quorum_lost(leader: ServerName<'_>, tally: &Tally) -> LineDraft {
+pub(crate) fn describe_quorum_lost(leader: ServerName<'_>, tally: &Tally, threshold: Threshold) -> LineDraft {
     let responders = format_servers_or_count(leader.names, &tally.granted);
     let responder_count = format_voter_count(&tally.configuration, &tally.granted);
 
@@ -276,7 +280,7 @@ pub(crate) fn describe_quorum_lost(leader: ServerName<'_>, tally: &Tally) -> Lin
         ))
         .with_fact(format!(
             "needed: {}",
-            format_required_majorities(leader.names, &tally.configuration)
+            format_required_majorities(leader.names, &tally.configuration, threshold)
         ))
         .with_counterfactual("Without CheckQuorum, it would remain the leader until it sees a higher term.")
 }

@@ -272,7 +272,6 @@ impl SafetyChecks {
         if self.is_off {
             return;
         }
-        self.check_confirmations(node, events);
         if let Some(write) = write {
             self.check_write::<M>(node, write);
         }
@@ -332,7 +331,7 @@ impl SafetyChecks {
 
     /// Checks each round that a node has confirmed in one step. If the step appended a configuration before
     /// the confirmation, the check gets that configuration.
-    fn check_confirmations(&mut self, node: NodeId, events: &[Event]) {
+    pub(super) fn check_confirmations(&mut self, node: NodeId, events: &[Event]) {
         let mut appended_configuration = None;
         for event in events {
             if let Event::ConfigurationAppended { after, .. } = event {

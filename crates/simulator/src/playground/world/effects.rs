@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use raft_consensus::RoleName;
 use raft_consensus::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, Term, WriteSequence};
+use raft_consensus::{RoleName, Rule};
 use raft_server::machine::Inspect;
 use raft_server::node::{Applied, ClientAnswer, Sent};
 
@@ -17,6 +17,10 @@ impl<M: Inspect + Default> World<M> {
     /// Processes the effects of a node's step in order, and leaves `effects` empty.
     pub(super) fn process_effects(&mut self, id: NodeId, effects: &mut StepEffects) {
         self.mirror_errors.extend(effects.mirror_error.take());
+        // Without that rule, half of the voters confirm every read, and most such reads are right.
+        if self.settings.rules.keeps(Rule::Majority) {
+            self.checks.check_confirmations(id, &effects.events);
+        }
         self.checks.on_step::<M>(
             id,
             effects.term,

@@ -234,7 +234,11 @@ fn describe_election_chances(
 
     let term = forecast.term;
     let supporter_names = names.format_list(&supporters);
-    let count = Count::in_configuration(&outlook.effective_configuration(candidate), &supporters);
+    let count = Count::in_configuration(
+        &outlook.effective_configuration(candidate),
+        outlook.cluster.threshold(),
+        &supporters,
+    );
     let tally = format!(
         "{}, {}",
         count.format_with_noun("vote", "votes"),

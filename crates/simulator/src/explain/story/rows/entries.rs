@@ -53,6 +53,7 @@ impl StoryRows {
             entry: None,
             holders: BTreeSet::new(),
             members: self.requests.newest_configuration(),
+            threshold: facts.faults.threshold(),
             refusal: None,
             lines: RequestStoryLineIds {
                 sent: StoryLineId(line.ordinal),
