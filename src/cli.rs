@@ -20,6 +20,8 @@ pub(crate) mod lab;
 #[cfg(feature = "tui")]
 pub(crate) mod learn;
 #[cfg(feature = "tui")]
+mod log_file;
+#[cfg(feature = "tui")]
 pub(crate) mod notes;
 mod outputs;
 pub(crate) mod pages;

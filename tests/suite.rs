@@ -56,6 +56,8 @@ mod cli {
     mod logs;
     #[cfg(feature = "tui")]
     mod lookup;
+    #[cfg(feature = "tui")]
+    mod lost_disks;
     mod names;
     #[cfg(feature = "tui")]
     mod nothing_is_lost;

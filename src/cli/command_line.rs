@@ -28,7 +28,7 @@ use super::{
     run_screen_or_prompt, show_saved_run, without,
 };
 #[cfg(feature = "tui")]
-use super::{check, config, learn, notes};
+use super::{check, config, learn, log_file, notes};
 
 /// The arguments of `raft-play`.
 #[derive(Clone, Debug, Parser)]
@@ -163,7 +163,8 @@ impl CommandLine {
         result
     }
 
-    /// Opens the screen. If `FILE` belongs to a subcommand, e.g. an experiment, runs that instead.
+    /// Opens the screen. If `FILE` belongs to a subcommand, e.g. an experiment, runs that instead. A
+    /// server's log is printed.
     pub(super) fn open_screen_or_run_subcommand<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
@@ -173,6 +174,13 @@ impl CommandLine {
 
         match RunStartSpec::from_args(&save_store, start_args)? {
             Ok(start) => run_screen_or_prompt::<M>(save_store, &self.screen, start, self.screen.is_prompt),
+            #[cfg(feature = "tui")]
+            Err(suggestion) if suggestion.command == SuggestedCommand::PRINT_LOG && self.file.is_alone => {
+                log_file::print_records(Path::new(&suggestion.file), vtable)
+            }
+            Err(suggestion) if suggestion.command == SuggestedCommand::OPEN_FOLDER => self
+                .replace_file_with_data_dir(suggestion)?
+                .open_screen_or_run_subcommand::<M>(vtable),
             // Only raft-play itself has these subcommands.
             Err(suggestion) if vtable.is_custom_machine() => Err(suggestion.into()),
             Err(suggestion) => match self.parse_suggested_subcommand(&suggestion) {
@@ -180,6 +188,18 @@ impl CommandLine {
                 None => Err(suggestion.into()),
             },
         }
+    }
+
+    /// Turns `raft-play DIR` into `raft-play --data-dir DIR`, and keeps all other options.
+    fn replace_file_with_data_dir(&self, folder: SuggestedCommand) -> Result<Self, CliError> {
+        if self.screen.data_dir.is_some() || self.file.file.as_ref() != Some(&folder.file) {
+            return Err(folder.into());
+        }
+
+        let mut command_line = self.clone();
+        command_line.file.file = None;
+        command_line.screen.data_dir = Some(folder.file.into());
+        Ok(command_line)
     }
 
     /// Parses `raft-play COMMAND -- FILE`. Returns `None` if that can't replace this command line.

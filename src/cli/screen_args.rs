@@ -117,7 +117,7 @@ impl Args for FileArg {
     fn augment_args(command: Command) -> Command {
         let file = Arg::new("file")
             .value_name("FILE")
-            .help("A scene, a save, `last`, a task, a lecture, a script, a share code, or any other raft-play file")
+            .help("A scene, a save, `last`, a task, a lecture, a script, a share code, a data folder, a server's log, or any other raft-play file")
             .value_parser(values::file_name_parser())
             .hide_possible_values(true)
             .help_heading(FILES_HEADING);

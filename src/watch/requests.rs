@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
 use raft_play_files::recording::Observed;
 use raft_play_screen::state::servers::Servers;
@@ -60,7 +61,9 @@ impl HttpRequest {
     fn from_command(command: &Command) -> Result<Self, String> {
         Ok(match command {
             Command::Propose { command, .. } => Self::parse_proposal(command)?,
-            Command::Read { query, .. } => Self::for_reading_key(query.strip_prefix("get ").unwrap_or(query)),
+            Command::Read { query, way, .. } => {
+                Self::for_reading_key(query.strip_prefix("get ").unwrap_or(query), *way)
+            }
             Command::Transfer(id) => Self::new(
                 "POST",
                 format!("leader/{}", id.number()),
@@ -91,8 +94,9 @@ impl HttpRequest {
         })
     }
 
-    fn for_reading_key(key: &str) -> Self {
-        Self::new("GET", format_key_path(key), format!("read {key}"))
+    fn for_reading_key(key: &str, way: ReadWay) -> Self {
+        let options = if way == ReadWay::Local { "?read=local" } else { "" };
+        Self::new("GET", format_key_path(key) + options, format!("read {key}"))
     }
 
     /// Parses `x=7`, `set x 7`, `get x` or `delete x`. Unlike on simulated servers, a value can
@@ -100,7 +104,7 @@ impl HttpRequest {
     fn parse_proposal(command: &str) -> Result<Self, String> {
         let (first_word, rest) = command.split_once(' ').unwrap_or((command, ""));
         let (key, value) = match (first_word, rest.trim()) {
-            ("get", key) if is_valid_key(key) => return Ok(Self::for_reading_key(key)),
+            ("get", key) if is_valid_key(key) => return Ok(Self::for_reading_key(key, ReadWay::Index)),
             ("delete", key) if is_valid_key(key) => {
                 return Ok(Self::new("DELETE", format_key_path(key), command));
             }

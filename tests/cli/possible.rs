@@ -147,7 +147,7 @@ fn without_command_matches_the_manual_and_saves_a_playable_scene() {
     );
     assert_eq!(
         (run("without").1.lines().count(), run("without nothing").0),
-        (33, Some(2))
+        (34, Some(2))
     );
 }
 

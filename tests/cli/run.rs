@@ -321,7 +321,7 @@ fn invalid_script_files_are_rejected_with_the_error_location() {
         path,
         "run --commands later.ron",
         2,
-        &["script version 9", "reads up to 3"],
+        &["script version 9", "reads up to 4"],
     );
     fs::write(path.join("far.ron"), "(commands: [(at: 1, do: Crash(7))])").expect("a file");
     let ended = raft_play_in(path, "run --commands far.ron");

@@ -544,12 +544,11 @@ fn todays_formats_are_stored() {
     }
     for (kind, version) in [
         ("saves", raft_play_files::save::SAVE_VERSION),
-        ("solutions", raft_play_files::save::script::SCRIPT_VERSION.into()),
+        ("scripts", raft_play_files::save::script::SCRIPT_VERSION.into()),
     ] {
         let has_it = |(file, _)| {
-            fs::read_to_string(file)
-                .unwrap()
-                .contains(&format!("version: {version},"))
+            // A plain script has no file with this extension.
+            fs::read_to_string(file).is_ok_and(|text| text.contains(&format!("version: {version},")))
         };
         assert!(
             stored(kind, "ron").any(has_it),
@@ -577,6 +576,10 @@ fn store(release: &Path) {
             "logs figure-2 / 10 11 12 / S0: 3 / S1: 3 3 4 / S2: 3 3 5:x=1 leader t6; propose x=2; 30",
         ),
         ("lines", "600; crash 1,2; 100; restart all; 30"),
+        (
+            "lost-disk",
+            "600; propose x=1; 100; wipe 1; election-timeout 2 500; break majority; read 3 x locally; 30",
+        ),
         ("scene", "open figure-8; fire-timer 5; 15"),
         ("own-start", "open own; 600; join; 300; propose x=1; 12"),
         (

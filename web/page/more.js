@@ -55,6 +55,8 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
         ]],
         [server, [
             { label: `Cut the power of ${server}`, does: "C" },
+            { label: `Wipe the disk of ${server}`, does: `:wipe ${id}` },
+            { label: `Read x locally at ${server}`, does: `:read ${id} x locally` },
             { label: `Freeze ${server}`, does: "f" },
             { label: `Cut or restore a link of ${server} …`, does: "x" },
             { label: `Make ${server} the leader`, does: `:transfer ${id}`, isOffered: role === "follower" },

@@ -75,6 +75,7 @@ export interface Picture {
     hasLogs: boolean;
     hasCommits: boolean;
     isSafe: boolean;
+    suspendedChecks?: string;
     inspected: number | null;
     deciding: Deciding | null;
     showsClient: boolean;

@@ -63,7 +63,10 @@ export function drawSettings(element, { picture, extensions, speed, shown }) {
  * @param {HTMLElement} element
  * @param {Stage} stage
  */
-export function drawSafety(element, { picture: { isSafe } }) {
+export function drawSafety(element, { picture: { isSafe, suspendedChecks } }) {
+    const safeText = suspendedChecks ? "partly checked" : "safe ✓";
+    const text = isSafe ? safeText : "violated ✗";
     element.classList.toggle("is-bad", !isSafe);
-    show(element, isSafe, () => [isSafe ? "safe ✓" : "violated ✗"]);
+    element.title = suspendedChecks ? `Suspended checks: ${suspendedChecks}.` : "";
+    show(element, text, () => [text]);
 }

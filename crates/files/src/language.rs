@@ -57,7 +57,7 @@ pub use self::unparse::run::find_verb_for_command;
 pub use self::unparse::settings::format_changed_settings;
 pub(crate) use self::unparse::unparse_command;
 pub use self::verbs::{
-    ClusterCommandSpec, ParsedCommands, find_verb_by_name, parse_verb_and_arguments, verbs,
+    ClusterCommandSpec, ParsedCommands, WIPE, find_verb_by_name, parse_verb_and_arguments, verbs,
 };
 pub use self::vocabulary::{CanonicalLine, CommandLookupEntry, CommandLookupError, CommandVocabulary};
 pub use self::wait::{WAIT_MAX, WaitCommand, parse_seed};

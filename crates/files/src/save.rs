@@ -33,7 +33,7 @@
 //!
 //! The program writes the same format with the complete state, so a loaded cluster continues
 //! exactly like the original. The term, vote and log of each node are readable. The bytes of its
-//! disk follow at the end, and must contain the same.
+//! disk follow at the end. If they differ, the text wins, and the node gets a new disk.
 //!
 //! A [`SavedRun`] also has the [`Past`] that led to this state. A comment after the title
 //! summarizes both for human readers.
@@ -110,9 +110,12 @@ pub use crate::notation::{ron_options, scalar, seconds};
 /// The latest version of the format. This build also reads all earlier ones.
 ///
 /// A save gets the lowest version that can express it, so that older builds can read as many saves
-/// as possible. This version is needed for a line with several commands, or for a note that waits
-/// for a condition such as `logs match`.
-pub const SAVE_VERSION: u64 = 6;
+/// as possible. This version is needed for a replaced disk, a local read, the timeouts of a single
+/// server, or the rule `majority`.
+pub const SAVE_VERSION: u64 = 7;
+/// Version of a save with a line of several commands, or with a note that waits for a condition such as
+/// `logs match`.
+const JOINED_VERSION: u64 = 6;
 /// Version of a save that has labels or a custom state machine, or that follows plain Figure 2.
 const LABELS_VERSION: u64 = 5;
 /// Version of a save with a past that is running, or that has a redo.
@@ -180,15 +183,46 @@ impl SavedRun {
         {
             file.labels = None;
         }
+        let stored_disks = file.nodes.list_disks();
         let save = validate_and_build_save(file, text, name, vtable)?;
+
+        // A server gets a new disk only if its text says something else than the stored one.
+        let mut edited_servers = Vec::new();
+        for (id, disk) in stored_disks {
+            if save
+                .image
+                .nodes
+                .iter()
+                .any(|node| node.id == id && node.disk != disk)
+            {
+                edited_servers.push(id);
+            }
+        }
 
         Ok(Self {
             save,
             past,
             pose: pose.unwrap_or_default(),
             labels,
+            edited_servers,
             machine_vtable: vtable,
         })
+    }
+
+    /// Returns a warning if a person has edited the term, vote, snapshot or log of a server.
+    pub fn warn_about_edits(&self) -> Option<String> {
+        if self.edited_servers.is_empty() {
+            return None;
+        }
+
+        let names = self
+            .labels()
+            .map(LogTableLabels::display_names)
+            .unwrap_or_default();
+        Some(format!(
+            "This save was edited. For {}, the disk is rebuilt from the text, with everything synced",
+            names.format_list(&self.edited_servers)
+        ))
     }
 
     /// Serializes the run as the text of a save, which must fit into `max_bytes`.

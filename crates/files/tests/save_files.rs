@@ -64,8 +64,8 @@ fn format_errors_name_their_position() {
             "line 1, column 12: there is no field `colour` here; the fields are `version`,",
         ),
         (
-            "(version: 7, nodes: what(ever), more: 3)",
-            "save version 7, but this program reads up to 6",
+            "(version: 8, nodes: what(ever), more: 3)",
+            "save version 8, but this program reads up to 7",
         ),
         (
             "(version: 1, trace: 17, nodes: [(writes: [(number: 1, through: 0)])])",
@@ -430,22 +430,18 @@ fn rejects_an_impossible_server_and_names_it() {
 }
 
 #[test]
-fn rejects_a_disk_that_contradicts_the_log_and_rebuilds_an_omitted_one() {
+fn rebuilds_a_disk_that_is_omitted_or_contradicts_the_log() {
     let mut world = new_world(3, SEED, Settings::default());
     run_until_leader(&mut world);
     run_for_millis(&mut world, 200);
     let text = save::render(&capture_save(&mut world));
     let changed = text.replace("log: [1]", "log: [1, (1, \"x=9\")]");
     assert_ne!(text, changed);
-    let error = expect_save_error(&changed);
-    assert!(
-        error.contains("S1: its disk does not hold this term, vote, snapshot and log; delete its `disk:`"),
-        "{error}"
-    );
     let is_disk = |line: &&str| line.trim_start().starts_with("disk: ");
     let other_lines: Vec<&str> = changed.lines().filter(|line| !is_disk(line)).collect();
     let without_disks = other_lines.join("\n");
     let save = save::parse(&without_disks, "x.ron").expect("a disk is made that holds the log");
+    assert_eq!(save::parse(&changed, "x.ron").unwrap(), save);
     let mut world = restore_world(save.image);
     assert!(
         world
@@ -707,10 +703,10 @@ fn rejects_folders_binary_files_and_oversized_files() {
 fn a_newer_save_is_refused_and_left_as_it_is() {
     let TempFolders { folder, save_folders } = new_temp_save_folders();
     let path = folder.path().join("newer.ron");
-    let text = "(version: 7, nodes: {1: \"of another kind\"}, sparkles: true)";
+    let text = "(version: 8, nodes: {1: \"of another kind\"}, sparkles: true)";
     fs::write(&path, text).unwrap();
     let error = save_folders.load("newer").unwrap_err();
-    assert!(matches!(error, SaveError::Version { found: 7, .. }), "{error}");
+    assert!(matches!(error, SaveError::Version { found: 8, .. }), "{error}");
     assert_eq!(fs::read_to_string(&path).unwrap(), text);
 }
 

@@ -8,6 +8,7 @@ pub(crate) mod decision;
 pub(crate) mod election;
 pub(crate) mod faults;
 pub(crate) mod groups;
+pub mod log_file;
 pub mod message;
 pub mod prediction;
 pub(crate) mod request;

@@ -100,6 +100,8 @@ pub struct Checker {
     /// Servers that are programs of the user. They save in their own format, so the checker knows only
     /// what they report.
     programs: BTreeSet<NodeId>,
+    /// Servers whose disks were replaced, each with the last committed entry at that time.
+    replaced_disks: BTreeMap<NodeId, LogPosition>,
     /// True after the first violation. Later ones can follow from it.
     has_reported: bool,
     /// The first violation by the current fact.
@@ -127,6 +129,7 @@ impl Checker {
             unchecked_change: None,
             start_point: CheckerStartPoint::WithCluster,
             programs: BTreeSet::new(),
+            replaced_disks: BTreeMap::new(),
             has_reported: false,
             first_violation: None,
         }
@@ -157,6 +160,16 @@ impl Checker {
     /// Records that a server is a program of the user.
     pub(crate) fn mark_as_program(&mut self, node: NodeId) {
         self.programs.insert(node);
+    }
+
+    /// Records that a server got another disk when `last_commit` was the last committed entry.
+    pub(crate) fn record_replaced_disk(&mut self, node: NodeId, last_commit: LogPosition) {
+        self.replaced_disks.insert(node, last_commit);
+    }
+
+    /// Returns the servers whose disks were replaced, each with the last committed entry at that time.
+    pub(crate) const fn replaced_disks(&self) -> &BTreeMap<NodeId, LogPosition> {
+        &self.replaced_disks
     }
 
     /// Checks a fact, and updates the checker's copy of the cluster.

@@ -55,7 +55,7 @@ pub use self::cluster_view::{
 pub use self::command::{Command, CommandError, TimedCommand};
 pub use self::data_dir::{DataDirError, stored_nodes};
 #[doc(hidden)]
-pub use self::data_dir::{has_figure_2, stored_nodes_of};
+pub use self::data_dir::{has_figure_2, is_data_dir, stored_nodes_of};
 pub use self::disk_writes::{DiskRecords, Fate, WrittenBatch};
 pub use self::host::HostKind;
 #[doc(hidden)]
@@ -92,6 +92,7 @@ pub use self::world::{
 };
 
 pub use raft_server::node::ClientAnswer;
+pub use raft_server::storage::simulated::FileContent;
 
 pub use crate::explain::narrator::Narrator;
 pub use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};

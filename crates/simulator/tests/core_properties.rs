@@ -458,7 +458,11 @@ fn broken_rules_are_noticed_where_logs_are_compacted() {
 #[test]
 fn a_liveness_rule_breaks_no_property() {
     let safety = Rule::whole_rules().filter(|rule| rule.label() == RuleLabel::Safety);
-    assert_eq!(safety.count(), 9 + 4 + 5 + 2 + 1 + 7, "a rule without its test");
+    assert_eq!(
+        safety.count(),
+        9 + 4 + 5 + 2 + 1 + 7 + 1,
+        "a rule without its test"
+    );
     for &rule in Rule::ALL {
         match rule.label() {
             RuleLabel::Safety => {}

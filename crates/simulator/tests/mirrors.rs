@@ -48,7 +48,7 @@ fn assert_goes_on_with_one_complaint_a_node(world: &mut Lab) {
     run_for(world, 2_000);
     propose(world);
     complaints.extend(world.drain_complaints());
-    complaints.retain(|complaint| !complaint.ends_with("written again"));
+    complaints.retain(|complaint| !complaint.contains("written again"));
     assert_eq!(complaints.len(), 3, "{complaints:?}");
     assert_eq!(world.violations(), []);
 }

@@ -213,6 +213,8 @@ impl RunStartSpec {
         mut run: SavedRun,
         mut name: String,
     ) -> Result<PreparedCluster, CliError> {
+        self.remarks.extend(run.warn_about_edits());
+
         // A script belongs to the revision of the scene with which it was recorded, so switch to
         // that.
         let is_included_scene = matches!(share::Begun::of(&name, &run.save), share::Begun::Shipped(_));

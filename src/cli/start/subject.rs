@@ -3,6 +3,8 @@
 //! Built-in names mean the same as after `open` on the screen. But only the command line detects
 //! the [`FileKind`] of every file.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use raft_play_files::language::LineReading;
@@ -10,7 +12,7 @@ use raft_play_files::recording;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
 use raft_play_files::save::text::{STDIN, read_text};
-use raft_play_files::save::{SaveError, SaveFolders, SavedRun};
+use raft_play_files::save::{SaveError, SaveFolders, SavedRun, shipped_text};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::Lecture;
@@ -21,6 +23,8 @@ use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::{
     ParsedCommandScript, has_markdown_extension, lecture_names, pack_lecture,
 };
+use raft_server::storage::wal::LogFileKind;
+use raft_simulator::playground::is_data_dir;
 
 use super::kind::{FileKind, contains_share_code};
 use super::script::ScriptText;
@@ -70,14 +74,23 @@ pub(crate) struct SuggestedCommand {
     description: &'static str,
 }
 
+impl SuggestedCommand {
+    /// The `command` for a server's log, which needs no subcommand.
+    pub(crate) const PRINT_LOG: &str = "";
+    /// The `command` for a data folder.
+    pub(crate) const OPEN_FOLDER: &str = "--data-dir";
+}
+
 impl From<SuggestedCommand> for CliError {
     /// Returns e.g. `a.ron is an experiment. This command reads it: raft-play experiment a.ron`.
     fn from(suggestion: SuggestedCommand) -> Self {
         let name = neutralised(&suggestion.file);
         let quoted_name = neutralised(&quote_for_shell(&suggestion.file));
+        let arguments = format!("{} {quoted_name}", suggestion.command);
         Self::Usage(format!(
-            "{name} is {}. This command reads it: raft-play {} {quoted_name}",
-            suggestion.description, suggestion.command
+            "{name} is {}. This command reads it: raft-play {}",
+            suggestion.description,
+            arguments.trim_start()
         ))
     }
 }
@@ -92,6 +105,10 @@ pub(super) fn resolve_file_argument(
     let is_pipe = name == STDIN || (typed_path.exists() && !typed_path.is_file() && !typed_path.is_dir());
     if is_pipe {
         return resolve_piped_input(save_folders, name);
+    }
+
+    if let Some(resolved) = resolve_log_file(name)? {
+        return Ok(resolved);
     }
 
     let save_folders_path = match save_folders.file_of(name) {
@@ -134,6 +151,56 @@ pub(super) fn resolve_file_argument(
         }
         kind => Ok(resolve_file_contents(save_folders, kind, file, text)?.unwrap_or(as_save)),
     }
+}
+
+/// Recognises a file of a server's log. Returns `None` for any other name.
+fn resolve_log_file(name: &str) -> Result<Option<ResolvedFileArgument>, CliError> {
+    let path = Path::new(name);
+    let mut prefix = Vec::new();
+    let prefix_result =
+        File::open(path).and_then(|file| file.take(LogFileKind::PREFIX_BYTES).read_to_end(&mut prefix));
+    if prefix_result.is_err() {
+        return Ok(None);
+    }
+
+    let file_name = path.file_name().unwrap_or_default().to_string_lossy();
+    match LogFileKind::detect(&file_name, &prefix) {
+        Some(LogFileKind::Segment) => Ok(Some(suggest(
+            name.to_owned(),
+            SuggestedCommand::PRINT_LOG,
+            "a server's log",
+        ))),
+        Some(LogFileKind::Other) => Err(CliError::Usage(format!(
+            "{} belongs to a server's log, but has no records. They are in the files wal-*.log next to it",
+            neutralised(name)
+        ))),
+        None => Ok(None),
+    }
+}
+
+/// Resolves the name of a folder that is neither a save nor a scene.
+fn resolve_folder(name: &str) -> Result<ResolvedFileArgument, CliError> {
+    if is_data_dir(Path::new(name)) {
+        return Ok(suggest(
+            name.to_owned(),
+            SuggestedCommand::OPEN_FOLDER,
+            "a data folder",
+        ));
+    }
+    Err(CliError::Usage(format!(
+        "{} is a folder without a cluster.ron. Name the data folder of a whole cluster, or a file, such as a \
+         server's wal-0000000001.log",
+        neutralised(name)
+    )))
+}
+
+/// Returns the result for a file that `raft-play COMMAND FILE` reads.
+fn suggest(file: String, command: &'static str, description: &'static str) -> ResolvedFileArgument {
+    ResolvedFileArgument::OtherCommand(SuggestedCommand {
+        file,
+        command,
+        description,
+    })
 }
 
 /// Returns a warning if `name` may not open what the user expects.
@@ -205,14 +272,6 @@ fn resolve_file_contents(
     file: String,
     text: String,
 ) -> Result<Option<ResolvedFileArgument>, CliError> {
-    let suggest = |file, command, description| {
-        ResolvedFileArgument::OtherCommand(SuggestedCommand {
-            file,
-            command,
-            description,
-        })
-    };
-
     let resolved = match kind {
         FileKind::Save | FileKind::Task | FileKind::Markdown | FileKind::SceneList => return Ok(None),
         FileKind::Script => ResolvedFileArgument::Script(ScriptText::new(file, text)),
@@ -278,6 +337,12 @@ fn resolve_name_without_file(
     let subject = match find_included(name) {
         Some(Included::Task(task)) => RunSubject::Task(task),
         Some(Included::Markdown | Included::SceneList) => RunSubject::Slides(name.to_owned()),
+        None if Path::new(name).is_dir()
+            && shipped_text(name).is_none()
+            && !names_only_an_experiment(save_folders, name) =>
+        {
+            return resolve_folder(name);
+        }
         None if has_markdown_extension(name) => RunSubject::Slides(name.to_owned()),
         None if contains_share_code(name) => RunSubject::Code(name.to_owned()),
         // A lecture can be a list of scenes.

@@ -39,7 +39,7 @@ use crate::rule::Rule;
 use crate::state::{ForwardedRequest, Role};
 use crate::types::{
     Caller, ClientRequest, Forward, ForwardResponse, Incarnation, LogIndex, Message, MessageKind, NodeId,
-    Payload, ProposalId, ProposalOutcome, ProposalRefusal, RemoteCaller, Term,
+    Payload, ProposalId, ProposalOutcome, ProposalRefusal, ReadWay, RemoteCaller, Term,
 };
 
 /// Maximum number of requests that a leader remembers for each server. Older requests are ignored
@@ -69,6 +69,9 @@ impl Raft {
         request: ClientRequest,
         observer: &mut impl Observer,
     ) {
+        if matches!(request, ClientRequest::Read(ReadWay::Local)) {
+            return self.handle_locally(Caller::Here(id), request, observer);
+        }
         if self.is_removed() {
             let outcome = Self::refuse_request(id, &request, ProposalRefusal::NotAMember, observer);
             return self.answer_client(Caller::Here(id), outcome);

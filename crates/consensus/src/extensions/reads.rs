@@ -24,8 +24,8 @@ use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::state::{Confirmed, Leader, Lease, Reading, Role, Transfer, WaitingRead};
 use crate::types::{
-    Caller, ClientRequest, Entry, LocalTime, LogPosition, NodeId, ProposalOutcome, ProposalRefusal, ReadWay,
-    Round,
+    Caller, ClientRequest, Entry, LocalTime, LogIndex, LogPosition, NodeId, ProposalOutcome, ProposalRefusal,
+    ReadWay, Round,
 };
 
 const MILLION: u64 = 1_000_000;
@@ -43,6 +43,8 @@ impl Raft {
         }
 
         match way {
+            // Every state has applied index 0, so the read doesn't wait.
+            ReadWay::Local => self.answer_client(caller, ProposalOutcome::ReadAt(LogIndex::GENESIS)),
             ReadWay::Log => self.read_through_log(caller, observer),
             ReadWay::Index => self.queue_read_for_heartbeat_round(caller, observer),
             ReadWay::Lease => match self.remaining_lease() {
@@ -58,14 +60,14 @@ impl Raft {
     /// Returns the reason to refuse a read, or `None`. A log read needs an entry, so the limits for
     /// proposals apply to it.
     fn reason_to_refuse_read(&self, way: ReadWay) -> Option<ProposalRefusal> {
-        let Role::Leader(leader) = &self.state.role else {
-            let leader = self.state.role.leader();
-            return Some(ProposalRefusal::NotLeader { leader });
-        };
-
-        match way {
-            ReadWay::Index | ReadWay::Lease => None,
-            ReadWay::Log => {
+        match (way, &self.state.role) {
+            (ReadWay::Local, _) | (ReadWay::Index | ReadWay::Lease, Role::Leader(_)) => None,
+            (_, role @ (Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_))) => {
+                Some(ProposalRefusal::NotLeader {
+                    leader: role.leader(),
+                })
+            }
+            (ReadWay::Log, Role::Leader(leader)) => {
                 if let Some(Transfer { target, .. }) = leader.transfer {
                     return Some(ProposalRefusal::Transferring { target });
                 }

@@ -153,8 +153,8 @@ pub enum ProposalOutcome {
     TransferRefused(TransferRefusal),
 }
 
-/// How a leader makes a read linearizable: it must return all writes that were acknowledged before
-/// (§8, thesis §6.4).
+/// How a server answers a read. Every way but `Local` is linearizable: the read sees all writes that
+/// were acknowledged before (§8, thesis §6.4).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub enum ReadWay {
@@ -165,6 +165,8 @@ pub enum ReadWay {
     Index,
     /// The leader relies on its lease. Without a valid lease, it does the same as for `Index`.
     Lease,
+    /// Any server answers at once from the entries that it has applied. The answer can be stale.
+    Local,
 }
 
 /// Why a request was refused.

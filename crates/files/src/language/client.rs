@@ -174,21 +174,9 @@ pub(super) fn parse_propose_in(text: &str, context: &ParseContext<'_>) -> Result
     correct_request(request, context)
 }
 
-/// Parses `x` (read from the leader), `3 x` (read from S3) or `x by lease`.
+/// Parses `x` (read from the leader), `3 x` (read from S3), `x by lease` or `3 x locally`.
 pub(super) fn parse_read(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let text = require_argument(text)?;
-    let (request, way) = match text.rsplit_once(" by ") {
-        Some((request, "log")) => (request, ReadWay::Log),
-        Some((request, "index")) => (request, ReadWay::Index),
-        Some((request, "lease")) => (request, ReadWay::Lease),
-        Some((_, other)) => {
-            return Err(format!(
-                "`{other}` is not a kind of read. End the line with by log, by index or by lease"
-            ));
-        }
-        None => (text, ReadWay::Index),
-    };
-
+    let (request, way) = split_off_read_way(require_argument(text)?, context)?;
     let (receiver, query) = split_off_receiver(request, context)?;
     let request = Command::Read {
         at: receiver,
@@ -196,4 +184,28 @@ pub(super) fn parse_read(text: &str, context: &ParseContext<'_>) -> Result<Comma
         way,
     };
     correct_request(request, context)
+}
+
+/// Splits `x by lease` into the request and the way to read it.
+fn split_off_read_way<'a>(text: &'a str, context: &ParseContext<'_>) -> Result<(&'a str, ReadWay), String> {
+    // In the former reading, `locally` is a part of the query.
+    if context.reading() == LineReading::Current
+        && let Some(request) = text.strip_suffix(" locally")
+    {
+        let request = request.trim_end();
+        return match context.parse_node(request) {
+            Ok(_) => Err(format!("Name a key, as in `read {request} x locally`")),
+            Err(_) => Ok((request, ReadWay::Local)),
+        };
+    }
+
+    match text.rsplit_once(" by ") {
+        Some((request, "log")) => Ok((request, ReadWay::Log)),
+        Some((request, "index")) => Ok((request, ReadWay::Index)),
+        Some((request, "lease")) => Ok((request, ReadWay::Lease)),
+        Some((_, other)) => Err(format!(
+            "`{other}` is not a kind of read. End the line with by log, by index, by lease or locally"
+        )),
+        None => Ok((text, ReadWay::Index)),
+    }
 }

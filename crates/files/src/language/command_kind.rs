@@ -86,6 +86,8 @@ command_kinds! {
     Protect = "protect",
     /// Change another setting.
     Set = "set",
+    /// Wipe a node's disk.
+    Wipe = "wipe",
 }
 
 impl CommandKind {
@@ -109,6 +111,7 @@ impl CommandKind {
             Command::Read { .. } => Self::Read,
             Command::Crash(_) | Command::CutPower(_) | Command::Tear(_) => Self::Crash,
             Command::Restart(_) => Self::Restart,
+            Command::ReplaceDisk { .. } => Self::Wipe,
             Command::Freeze(_) => Self::Freeze,
             Command::Thaw(_) => Self::Thaw,
             Command::FireTimer(_)
@@ -144,6 +147,7 @@ impl CommandKind {
             Command::Drift { .. } => Self::Drift,
             Command::PreVote(_) | Command::CheckQuorum(_) | Command::Lease(_) => Self::Protect,
             Command::ElectionTimeout { .. }
+            | Command::ServerTimeout { .. }
             | Command::Heartbeat { .. }
             | Command::Batch { .. }
             | Command::UncommittedLimit { .. }

@@ -205,7 +205,7 @@ impl Condition {
 fn estimate_time_to_reach_term(term: Term, cluster: &ClusterView) -> Duration {
     let highest_term = cluster.nodes.iter().map(|node| node.term.number()).max();
     let missing_terms = term.number().saturating_sub(highest_term.unwrap_or_default());
-    let timeout = cluster.settings.election_timeout.max();
+    let timeout = cluster.longest_election_timeout();
     timeout.saturating_mul(u32::try_from(missing_terms).unwrap_or(u32::MAX))
 }
 

@@ -3,7 +3,10 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 
-use super::arguments::{ParseContext, parse_count, parse_percent_as_ppm, parse_span, require_argument};
+use super::arguments::{
+    ParseContext, parse_count, parse_election_timeout_range, parse_percent_as_ppm, parse_span,
+    require_argument,
+};
 use super::doubts::reject_server_as_time;
 
 /// Parses `3`, `2,3`, `1-3` or `all`, and builds one command for each of these servers.
@@ -115,6 +118,25 @@ pub(super) fn parse_node_command(
 ) -> Result<Command, String> {
     let id = context.parse_node(require_argument(text)?)?;
     Ok(make_command(id))
+}
+
+/// Parses `150..300` for all servers, or `2 500` for one.
+pub(super) fn parse_election_timeout(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    // In `150 300` and `2 s`, the first word is not meant as a server.
+    if let Some((server, range)) = text.split_once(char::is_whitespace)
+        && range
+            .trim_start()
+            .starts_with(|first: char| first.is_ascii_digit())
+        && (server.starts_with(char::is_alphabetic) || context.parse_node(server).is_ok())
+    {
+        let node = context.parse_node(server)?;
+        let (min_ms, max_ms) = parse_election_timeout_range(range.trim_start())?;
+        return Ok(Command::ServerTimeout { node, min_ms, max_ms });
+    }
+
+    reject_server_as_time(text, ("election-timeout", "elect"), context)?;
+    let (min_ms, max_ms) = parse_election_timeout_range(text)?;
+    Ok(Command::ElectionTimeout { min_ms, max_ms })
 }
 
 /// Parses a server and its clock drift: `3 30%` for a fast clock, or `3 -30%` for a slow one.

@@ -156,6 +156,7 @@ fn format_client_command(command: &Command, names: &ServerNames) -> Option<Strin
                 ReadWay::Index => "",
                 ReadWay::Log => " by log",
                 ReadWay::Lease => " by lease",
+                ReadWay::Local => " locally",
             };
             format!("read{} {query}{suffix}", receiver(at))
         }
@@ -193,6 +194,10 @@ fn format_server_command(command: &Command, names: &ServerNames) -> Option<Strin
         Command::CutPower(id) => format!("cut-power {id}"),
         Command::Tear(id) => format!("tear {id}"),
         Command::Restart(id) => format!("restart {id}"),
+        Command::ReplaceDisk { node, files } if files.is_empty() => format!("wipe {node}"),
+        Command::ServerTimeout { node, min_ms, max_ms } => {
+            format!("election-timeout {node} {min_ms}..{max_ms}")
+        }
         Command::Freeze(id) => format!("freeze {id}"),
         Command::Thaw(id) => format!("thaw {id}"),
         Command::TieTimers(ids) if ids.is_empty() => "tie-timers".to_owned(),

@@ -57,6 +57,9 @@ pub struct ParsedCommands {
     pub reworded: Option<String>,
 }
 
+/// The verb that erases a disk. It can't be abbreviated, because `wi` means `without`.
+pub const WIPE: &str = "wipe";
+
 /// Defines a verb whose arguments parse to a single command.
 const fn verb(
     name: &'static str,
@@ -129,7 +132,7 @@ impl ClusterCommandSpec {
             name: self.name,
             aliases: self.aliases,
             takes_text: self.form == ArgumentForm::Text,
-            allows_abbreviation: true,
+            allows_abbreviation: self.name != WIPE,
         }
     }
 

@@ -160,7 +160,7 @@ pub fn refers_to_missing_leader(line: &str, cluster: &ClusterView) -> bool {
 /// Returns how long to run after commands whose effect has no known end. This is long enough for an
 /// election to begin.
 pub fn default_effect_duration(cluster: &ClusterView) -> Duration {
-    cluster.settings.election_timeout.max() + cluster.settings.link.latency.max()
+    cluster.longest_election_timeout() + cluster.settings.link.latency.max()
 }
 
 /// Returns the time and event count of the last visible change that the latest commands cause.

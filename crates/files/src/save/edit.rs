@@ -125,6 +125,8 @@ fn build_edited_node_file(old: NodeFile, edit: &EditedServer, all_nodes: &[NodeF
         },
         clock: old.clock,
         disk_settings: old.disk_settings,
+        disk_replaced_after: old.disk_replaced_after,
+        election_timeout_ms: old.election_timeout_ms,
         ..NodeFile::default()
     }
 }

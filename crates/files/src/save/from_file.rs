@@ -423,8 +423,8 @@ fn index_nodes_by_id(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, Sav
     Ok(nodes_by_id)
 }
 
-/// Returns a node image with only the ID and the number of address changes set. The default routes
-/// of each node need these for all nodes, including those that are not converted yet.
+/// Returns a node image with only the ID, the number of address changes and the timeouts set. The default
+/// routes and timers need these before the node is converted.
 fn build_placeholder_node(id: NodeId, file: &NodeFile) -> NodeImage {
     NodeImage {
         moves: file.moves,
@@ -438,6 +438,10 @@ fn build_placeholder_node(id: NodeId, file: &NodeFile) -> NodeImage {
         attempt: 0,
         disk: raft_server::storage::simulated::DiskImage::default(),
         disk_settings: None,
+        disk_replaced_after: None,
+        election_timeout: file
+            .election_timeout_ms
+            .and_then(|range| build_span("", range).ok()),
         syncs_begun: 0,
         last_sync_due: VirtualTime::default(),
         process: None,

@@ -56,6 +56,8 @@ fn reduce_node_to_outline(node: NodeFile) -> NodeFile {
         executed_again: node.executed_again,
         clock: node.clock,
         disk_settings: node.disk_settings,
+        disk_replaced_after: node.disk_replaced_after,
+        election_timeout_ms: node.election_timeout_ms,
         ..NodeFile::default()
     }
 }

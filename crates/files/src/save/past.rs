@@ -3,6 +3,7 @@
 //! A run depends only on these, so replaying it restores the Story panel and time travel. A later
 //! simulator may produce another run. So a past is always stored with the state that it led to.
 
+use raft_consensus::types::NodeId;
 use raft_simulator::playground::{MachineVtable, Moment, TimedCommand};
 
 use super::joined::JoinedCommandPositions;
@@ -21,6 +22,8 @@ pub struct SavedRun {
     pub pose: Pose,
     /// The labels of typed logs.
     pub(crate) labels: Option<LogTableLabels>,
+    /// The servers whose disks were rebuilt, because their text was edited.
+    pub(crate) edited_servers: Vec<NodeId>,
     /// The state machine of `save` and of the start of `past`.
     pub(crate) machine_vtable: &'static MachineVtable,
 }
@@ -119,6 +122,7 @@ impl SavedRun {
             save,
             past,
             pose,
+            edited_servers: Vec::new(),
             labels: None,
             machine_vtable: MachineVtable::key_value(),
         }

@@ -29,6 +29,7 @@ scenes! {
     "figure-8", "Logs", "An entry on a majority is not committed, and is lost.";
     "lost-vote", "Disks", "A power failure before fsync gives a term two leaders.";
     "lost-entry", "Disks", "A power failure before fsync loses a committed entry.";
+    "lost-disk", "Disks", "A wiped server loses a confirmed write. A new ID prevents it.";
     "stale-read", "Clients", "An old leader in a partition must not answer reads. Leases.";
     "duplicate-command", "Clients", "A retry is applied twice. Sessions prevent it.";
     "naive-swap", "Membership", "A configuration change without joint consensus.";

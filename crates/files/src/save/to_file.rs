@@ -2,7 +2,9 @@
 //! later release is always written.
 
 use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
-use raft_consensus::{Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State};
+use raft_consensus::{
+    Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, Rule, State,
+};
 use raft_server::node;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_simulator::playground::{
@@ -19,7 +21,7 @@ use super::format::{
 };
 use super::from_file::highest_node_id;
 use super::scalar::{Milliseconds, Seconds, TextOrBytes, TraceHash};
-use super::script::ScriptLineFile;
+use super::script::{ScriptLineFile, needs_latest_version};
 use crate::lesson;
 
 /// Converts a save to its serializable form. The caller adds the past and the labels, if any.
@@ -227,6 +229,8 @@ fn to_node_file(node: &NodeImage, image: &WorldImage) -> NodeFile {
         gossip: node.gossip,
         clock: node.clock,
         disk_settings: node.disk_settings.map(DiskSettingsFile::from),
+        disk_replaced_after: node.disk_replaced_after,
+        election_timeout_ms: node.election_timeout.map(span_to_milliseconds),
         disk: Some(node.disk.clone()),
         ..NodeFile::default()
     };
@@ -459,16 +463,36 @@ fn to_replication_state_file(state: &ReplicationState) -> ReplicationStateFile {
 /// Returns the lowest format version that can express a save without its past, so that as many
 /// earlier releases as possible can read it.
 pub(super) fn required_save_version(save: &Save, vtable: &MachineVtable) -> u64 {
-    // Only the latest version lets a note wait for a condition such as `logs match`.
     let mut conditions = save.notes.iter().flat_map(lesson::SceneNote::conditions);
     let has_extended_condition = conditions.any(lesson::Condition::has_predicates);
 
-    if has_extended_condition {
+    if has_latest_feature(save) {
         super::SAVE_VERSION
+    } else if has_extended_condition {
+        super::JOINED_VERSION
     } else if save.image.settings.rules.is_plain_figure_2() || vtable.is_custom_machine() {
         // The version that added labels also added these two features.
         super::LABELS_VERSION
     } else {
         super::STATE_VERSION
     }
+}
+
+/// True if the state, a note or a command of a save needs the latest version.
+fn has_latest_feature(save: &Save) -> bool {
+    let mut nodes = save.image.nodes.iter();
+    let has_latest_state = !save.image.settings.rules.keeps(Rule::Majority)
+        || nodes.any(|node| node.disk_replaced_after.is_some() || node.election_timeout.is_some());
+
+    let solution_commands = save.solution.iter().flat_map(|solution| &solution.commands);
+    let timed_commands = save
+        .then
+        .iter()
+        .chain(solution_commands)
+        .map(|timed| &timed.command);
+    let lecture_notes = save.notes.iter().filter_map(|note| note.lecture.as_deref());
+    let mut commands = lecture_notes
+        .flat_map(|note| &note.commands)
+        .chain(timed_commands);
+    has_latest_state || commands.any(needs_latest_version)
 }

@@ -315,17 +315,16 @@ impl<W: Playable> App<W> {
         }
 
         let count_before = cx.session.commands().len();
-        for (index, command) in commands.into_iter().enumerate() {
+        for command in commands {
+            let count = self.workspace.session.commands().len();
             self.dispatch(Action::Do(command));
 
             // The session records only the commands that the cluster accepts.
-            let is_accepted = self.workspace.session.commands().len() > count_before + index;
+            let is_accepted = self.workspace.session.commands().len() > count;
             if !is_accepted {
                 break;
             }
-            if index > 0 {
-                self.workspace.session.join_last_command_for_undo();
-            }
         }
+        self.workspace.session.join_commands_for_undo(count_before);
     }
 }

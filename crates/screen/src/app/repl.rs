@@ -521,7 +521,13 @@ impl<'a, W: Playable> Repl<'a, W> {
                 status::print_cluster_status(&app.frame_input(), out);
             }
             PrintedPane::Story => story::print_whole_story(&app.workspace.current_frame(), out),
-            PrintedPane::Tab(tab) => panes::print_inspector_tab(*tab, &app.frame_input(), out),
+            PrintedPane::Tab(tab) => {
+                if *tab == Tab::Disk {
+                    let cx = &mut app.workspace;
+                    cx.session.read_disk(cx.view.selected(cx.session.cluster()));
+                }
+                panes::print_inspector_tab(*tab, &app.frame_input(), out);
+            }
             PrintedPane::Note if panes::format_current_note(&app.frame_input()).is_empty() => {
                 out.push_text("No note is shown");
             }

@@ -104,12 +104,10 @@ impl<M: Inspect + Default> App<NarratedWorld<M>> {
     ///
     /// Returns the reason if the files can't be written. The servers then run without files.
     pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
-        let world = self.workspace.session.world_mut().world_mut();
-        world.mirror_to_temporary(folder).map_err(|error| {
-            // Discard the servers' reports, which would each repeat this error.
-            world.drain_complaints();
-            error.to_string()
-        })
+        let world = self.workspace.session.world_mut();
+        world
+            .mirror_to_temporary(folder)
+            .map_err(|error| error.to_string())
     }
 }
 

@@ -15,7 +15,7 @@ use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Spacetime, TimedCommand, TraceEvent, World, WorldOptions,
+    Spacetime, TimedCommand, TraceEvent, World, WorldError, WorldOptions,
 };
 
 use super::harm;
@@ -59,7 +59,7 @@ pub struct NarratedWorld<M> {
     line_count: u64,
     /// The most recently lost messages, oldest first.
     lost: Vec<LostMessage>,
-    /// Why the cluster could not return to a checkpoint. Cleared when the user interface reads it.
+    /// Problems that the user must learn of, e.g. a failed return to a checkpoint. Reading clears them.
     complaints: Vec<String>,
     /// The space-time diagram that records all events, if one is drawn.
     diagram: Option<Box<Spacetime>>,
@@ -71,10 +71,10 @@ pub struct NarratedWorld<M> {
     folder: DataFolderState<M>,
 }
 
-/// The state of the user's data folder. Its files follow only the present of the cluster that they
-/// belong to, so time travel never changes them.
+/// The state of the data folder. Time travel replays the past without it, so that a jump writes the
+/// files at most once. The session decides when they follow again.
 enum DataFolderState<M> {
-    /// There is no data folder. Temporary files follow whatever is shown.
+    /// The cluster has no files.
     None,
     /// The folder follows the shown cluster.
     Follows,
@@ -131,6 +131,17 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             folder: DataFolderState::Follows,
             ..self
         }
+    }
+
+    /// Writes the cluster to an empty folder that the caller deletes after the run.
+    pub(crate) fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
+        if let Err(error) = self.world.mirror_to_temporary(path) {
+            // Discard the servers' reports, which would each repeat this error.
+            self.world.drain_complaints();
+            return Err(error);
+        }
+        self.folder = DataFolderState::Follows;
+        Ok(())
     }
 
     /// Writes the cluster to an empty data folder.
@@ -225,6 +236,11 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         self.user_commands = commands.to_vec();
         self.schedule.add_commands(commands);
         self
+    }
+
+    /// Adds messages that the user interface shows at its next opportunity.
+    pub(crate) fn add_complaints(&mut self, complaints: impl IntoIterator<Item = String>) {
+        self.complaints.extend(complaints);
     }
 
     /// Returns the scheduled commands, in order of time.
@@ -402,8 +418,11 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
     fn return_to(&mut self, checkpoint: &NarratedCheckpoint) -> bool {
         let restore_result = match self.folder {
-            DataFolderState::Follows => self.restore_in_new_world(&checkpoint.world),
-            DataFolderState::None | DataFolderState::HeldBy(_) => self
+            // The processes of a student's programs can't move to another world.
+            DataFolderState::Follows if !self.world.has_programs() => {
+                self.restore_in_new_world(&checkpoint.world)
+            }
+            DataFolderState::None | DataFolderState::Follows | DataFolderState::HeldBy(_) => self
                 .world
                 .return_to(&checkpoint.world)
                 .map_err(|error| error.to_string()),
@@ -546,13 +565,27 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn take_files_from(&mut self, previous: Self) {
-        // Temporary files follow this cluster. A data folder stays with the cluster that it
-        // mirrors.
         match previous.folder {
-            DataFolderState::None => self.world.take_files_from(previous.world),
+            DataFolderState::None => {}
             DataFolderState::Follows => self.folder = DataFolderState::held_by(previous.world),
             held @ DataFolderState::HeldBy(_) => self.folder = held,
         }
+
+        // The user's data folder stays with the cluster that it mirrors.
+        if self.has_temporary_files() {
+            self.resume_files();
+        }
+    }
+
+    fn has_temporary_files(&self) -> bool {
+        match &self.folder {
+            DataFolderState::None | DataFolderState::Follows => self.world.has_temporary_files(),
+            DataFolderState::HeldBy(holder) => holder.has_temporary_files(),
+        }
+    }
+
+    fn read_changed_files(&mut self, node: NodeId) -> Result<Option<Command>, CommandError> {
+        self.world.read_changed_files(node)
     }
 
     /// If a paused cluster holds the data folder, makes the folder follow this cluster instead.

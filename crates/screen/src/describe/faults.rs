@@ -3,8 +3,9 @@
 
 use raft_consensus::types::NodeId;
 use raft_play_files::language::DiskOverrides;
+use raft_simulator::check::Property;
 use raft_simulator::explain::phrases::Percentage;
-use raft_simulator::explain::{Wordings, is_slower_than_usual};
+use raft_simulator::explain::{Wordings, describe_harm, is_slower_than_usual};
 use raft_simulator::playground::{
     ClusterView, DiskSettings, LinkSettings, NodeView, ServerNames, Settings, Span, Whereabouts,
 };
@@ -89,6 +90,28 @@ pub(crate) fn label_active_faults(cluster: &ClusterView, disk_overrides: &DiskOv
     labels
 }
 
+/// Lists the checks that a lost disk has suspended, and says why. Returns `None` if all checks run.
+pub(crate) fn describe_suspended_checks(cluster: &ClusterView, names: &ServerNames) -> Option<String> {
+    if cluster.replaced_disks.is_empty() {
+        return None;
+    }
+
+    // A cluster with programs has no lost disks, so their check is not listed.
+    let is_suspended =
+        |property: &&Property| describe_harm(**property).is_none() && **property != Property::ProgramAnswers;
+    let titles: Vec<&str> = Property::ALL
+        .iter()
+        .filter(is_suspended)
+        .map(|property| property.title())
+        .collect();
+    Some(format!(
+        "{}. They assume that disks keep their data, which is no longer true for {}. What a client can \
+         notice is still checked",
+        titles.join(", "),
+        names.format_list(&cluster.replaced_disks)
+    ))
+}
+
 /// Names the first fault that `heal all` does not end, and the command that does. Returns e.g.
 /// `A message is still held. :release 12 lets it go on`.
 pub(crate) fn describe_fault_left_after_healing(
@@ -105,7 +128,7 @@ pub(crate) fn describe_fault_left_after_healing(
         ));
     }
 
-    if settings.election_timeout != defaults.election_timeout {
+    if settings.election_timeout != defaults.election_timeout || !cluster.election_timeouts.is_empty() {
         let is_too_short = settings.election_timeout.min() < 2 * defaults.heartbeat;
         let problem = if is_too_short { "too short" } else { "unusual" };
         let min = defaults.election_timeout.min().as_millis();

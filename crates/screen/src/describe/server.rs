@@ -251,7 +251,7 @@ pub(crate) fn election_timer_permille(node: &NodeView, cluster: &ClusterView) ->
 
     let timer = node.timer?;
     let remaining_time = timer.deadline.since(cluster.now);
-    let longest_timeout = cluster.settings.election_timeout.max().max(timer.duration);
+    let longest_timeout = cluster.election_timeout(node.id).max().max(timer.duration);
     let permille = remaining_time.as_nanos() * FULL_SCALE / longest_timeout.as_nanos().max(1);
     u64::try_from(permille.min(FULL_SCALE)).ok()
 }

@@ -207,8 +207,9 @@ fn format_safety_status(input: &FrameInput<'_>, has_test_failed: bool, theme: &T
     }
 
     let has_unknown_log = cluster.nodes.iter().any(|node| node.unknown.log);
+    let is_partly_checked = (has_unknown_log && !cluster.is_observed) || !cluster.replaced_disks.is_empty();
     match cluster.broken.len() {
-        0 if has_unknown_log && !cluster.is_observed => ("partly checked".to_owned(), theme.faint),
+        0 if is_partly_checked => ("partly checked".to_owned(), theme.faint),
         0 => (format!("safe {}", glyph::CHECK), theme.good),
         count => {
             let violations = format_count(count, "violation", "violations");

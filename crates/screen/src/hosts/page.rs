@@ -274,7 +274,7 @@ impl<W: Playable> App<W> {
         let selected_server = view.selected(cluster).and_then(|id| cluster.node(id));
         let current_line = frame.history_position.here(frame.story.len());
         let (events, current_event) = sentence::collect_events_around_line(frame.story, current_line);
-        let longest_timeout = cluster.settings.election_timeout.max();
+        let longest_timeout = cluster.longest_election_timeout();
 
         let slide = frame.slide.map(|slide| PageSlide::new(slide, frame));
         let lists_commands = search::is_help_listing_commands(&self.workspace);

@@ -150,6 +150,8 @@ fn build_cluster(now: VirtualTime, nodes: Vec<NodeView>) -> ClusterView {
         cut: BTreeSet::new(),
         links: BTreeMap::new(),
         partition: Vec::new(),
+        election_timeouts: BTreeMap::new(),
+        replaced_disks: BTreeSet::new(),
         trace_hash: 7,
         broken: Vec::new(),
         gossip: BTreeMap::new(),

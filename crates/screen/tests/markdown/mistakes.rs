@@ -1,6 +1,6 @@
 //! Each mistake in a lecture is reported with its line, and an untrusted lecture can do no harm.
 
-use raft_play_files::language::{CommandVocabulary, LineReading, verbs};
+use raft_play_files::language::{CommandVocabulary, LineReading, WIPE, verbs};
 use raft_play_files::teaching::slides::pack_lecture;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
@@ -149,7 +149,7 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
             let is_unique = commands
                 .iter()
                 .all(|(other_word, other_name)| other_name == name || !other_word.starts_with(prefix));
-            if is_unique && !prefix.ends_with('-') {
+            if is_unique && !prefix.ends_with('-') && *name != WIPE {
                 assert_eq!(find(prefix), verb, "{prefix}");
             }
         }

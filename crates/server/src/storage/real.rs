@@ -175,6 +175,12 @@ impl RealDisk {
         &self.directory
     }
 
+    /// How the disk syncs its files.
+    #[doc(hidden)]
+    pub const fn syncing(&self) -> Syncing {
+        self.syncing
+    }
+
     /// Returns the path of `name`, or an error if it is not an existing regular file.
     fn existing_path(&self, name: &str) -> io::Result<PathBuf> {
         name::check_file_name(name)?;

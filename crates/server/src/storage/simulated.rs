@@ -34,7 +34,7 @@ use raft_consensus::types::disk::Disk;
 
 use self::file::SimulatedFile;
 pub use self::file::{FileOp, UnsyncedOp};
-pub use self::image::{DiskImage, FileImage, ImageError};
+pub use self::image::{DiskImage, FileContent, FileImage, ImageError};
 pub use self::pages::Pages;
 use super::contents::{DiskOp, difference};
 use super::name;

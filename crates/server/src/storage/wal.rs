@@ -95,6 +95,7 @@ mod repair;
 pub(crate) mod retention;
 mod scan;
 mod segment;
+mod single_file;
 mod snapshot_file;
 mod state;
 mod sync;
@@ -121,6 +122,8 @@ use self::repair::{repair, write_header};
 pub use self::retention::is_log_file;
 use self::scan::{ScanScope, WalScan};
 pub use self::segment::SegmentNumber;
+#[doc(hidden)]
+pub use self::single_file::{LogFileKind, SegmentListing};
 use self::snapshot_file::{
     BackgroundSnapshotWriter, SnapshotFileRef, SnapshotHeader, SnapshotNumber, SnapshotToRecord,
 };

@@ -84,7 +84,8 @@ pub(super) fn write(writer: &mut FrameWriter, request: &ClientRequest) -> Result
             write_session_command(writer, session_command);
         }
         ClientRequest::Read(ReadWay::Log) => writer.byte(RequestCode::ReadByLog.byte()),
-        ClientRequest::Read(ReadWay::Index) => writer.byte(RequestCode::ReadByIndex.byte()),
+        // No server forwards a local read, so it has no code.
+        ClientRequest::Read(ReadWay::Index | ReadWay::Local) => writer.byte(RequestCode::ReadByIndex.byte()),
         ClientRequest::Read(ReadWay::Lease) => writer.byte(RequestCode::ReadByLease.byte()),
         ClientRequest::Reconfigure(change) => write_membership_change(writer, change)?,
         ClientRequest::Transfer(target) => {

@@ -194,6 +194,19 @@ impl Checker {
         self.check_and_record_vote(node, Ballot { term, vote });
         self.check_elected_by_majority(node, term);
         self.check_leader_completeness(node, term);
+        self.check_commits_before_replacements(node, term);
+    }
+
+    /// Checks that a new leader has the entries that were committed when a disk was replaced.
+    ///
+    /// A server with another disk can win an old term again, so no term excuses it. And after a save was
+    /// loaded, the checker may know of these commits only through the replacement.
+    fn check_commits_before_replacements(&mut self, node: NodeId, term: Term) {
+        let replacements = self.replaced_disks.iter();
+        let required = replacements.filter(|(id, last_commit)| **id == node || term > last_commit.term);
+        if let Some(last_commit) = required.map(|(_, last_commit)| *last_commit).max() {
+            self.check_leader_has_entry(node, term, last_commit);
+        }
     }
 
     /// Checks that the leader of `term` has all entries that were committed in earlier terms.
@@ -201,18 +214,20 @@ impl Checker {
     /// be superseded.
     pub(super) fn check_leader_completeness(&mut self, node: NodeId, term: Term) {
         let through = self.committed.last_committed_before(term);
+        if let Some(expected_term) = self.committed.log().term_at(through) {
+            self.check_leader_has_entry(node, term, LogPosition::new(through, expected_term));
+        }
+    }
+
+    /// Checks that a leader has a committed entry. By Log Matching, it then has all entries before it.
+    fn check_leader_has_entry(&mut self, node: NodeId, term: Term, expected: LogPosition) {
         let log = &self.servers[&node].log;
-        let committed = self.committed.log();
-        let Some(expected_term) = committed.term_at(through) else {
-            return;
-        };
-        // By Log Matching, the last required entry stands for all entries before it.
-        let expected = LogPosition::new(through, expected_term);
         if log.may_contain(expected) {
             return;
         }
 
-        let missing = committed.first_missing_in(log, through).unwrap_or(expected);
+        let first_missing = self.committed.log().first_missing_in(log, expected.index);
+        let missing = first_missing.unwrap_or(expected);
         let detail = format!("{node} leads term {term} without entry {missing}, which was committed");
         let violation = Violation::new(Property::LeaderCompleteness, node, detail);
         self.report(

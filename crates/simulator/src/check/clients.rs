@@ -7,6 +7,16 @@ use super::fact::WrongAnswer;
 use super::violation::{Property, Violation};
 
 impl Checker {
+    /// Returns the highest index that a client knows to be committed.
+    pub(crate) const fn acknowledged(&self) -> LogIndex {
+        self.acknowledged
+    }
+
+    /// Lets a pending read be answered from any state.
+    pub(crate) fn exempt_read(&mut self, read: ProposalId) {
+        self.pending_reads.remove(&read);
+    }
+
     /// Checks that a read sees all entries that were acknowledged before it began (§8). Reads that
     /// began before the checker are not checked.
     pub(super) fn on_read_served(&mut self, node: NodeId, read: ProposalId, applied: LogIndex) {
@@ -61,6 +71,8 @@ impl Checker {
         {
             let cause = if self.has_reported {
                 "That follows from the earlier violation"
+            } else if !self.replaced_disks.is_empty() {
+                "That follows from a lost disk"
             } else {
                 "If the state machine is yours, its `apply` may not be deterministic, or its snapshots may \
                  lack a part of the state"

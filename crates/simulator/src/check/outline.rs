@@ -49,7 +49,7 @@ impl Outline {
         self.last
     }
 
-    pub(super) fn last_position(&self) -> LogPosition {
+    pub(crate) fn last_position(&self) -> LogPosition {
         let term = self.ranges.last().map_or(Term::default(), |(_, term)| *term);
         LogPosition::new(self.last, term)
     }

@@ -361,7 +361,12 @@ impl CauseTracker {
                         .origin
                 });
                 let power_loss_line = self.power_losses.get(follower).copied();
-                StoryLineCause::from_lines(rule_off_lines.into_iter().chain([power_loss_line]))
+                let lost_disk_line = context.faults.origin_of(&FaultKind::LostDisk(*follower));
+                let lines = [lost_disk_line]
+                    .into_iter()
+                    .chain(rule_off_lines)
+                    .chain([power_loss_line]);
+                StoryLineCause::from_lines(lines)
             }
             Event::SnapshotTaken { .. } => StoryLineCause::from_lines([self.commands.snapshots]),
             Event::SnapshotNeeded { follower, .. } => {

@@ -70,12 +70,14 @@ pub enum FaultKind {
     DiskLatency(Option<NodeId>, Span),
     /// The server's disk fails or fills.
     BrokenDisk(NodeId),
+    /// The server's disk was wiped, or got other files. This never ends, because the harm can come much later.
+    LostDisk(NodeId),
     /// The server's clock runs fast.
     FastClock(NodeId),
     /// The server's clock runs slow.
     SlowClock(NodeId),
-    /// Election timeouts can be shorter than usual.
-    ShortTimeouts,
+    /// Election timeouts can be shorter than usual, at one server or at all.
+    ShortTimeouts(Option<NodeId>),
     /// All election timeouts are equal.
     EqualTimeouts,
     /// Heartbeats are rarer than usual.
@@ -147,8 +149,9 @@ impl FaultKind {
                 latency.max() > SLOW_SYNC && disk.is_none_or(has_server),
             ),
             Self::BrokenDisk(id) => ("a failing disk", has_server(id)),
+            Self::LostDisk(id) => ("a lost disk", has_server(id)),
             Self::FastClock(id) | Self::SlowClock(id) => ("a drifting clock", has_server(id)),
-            Self::ShortTimeouts => ("short timeouts", true),
+            Self::ShortTimeouts(server) => ("short timeouts", server.is_none_or(has_server)),
             Self::EqualTimeouts => ("equal timeouts", true),
             Self::RareHeartbeats => ("rare heartbeats", true),
             Self::RuleOff(_) => return None,
@@ -217,6 +220,15 @@ impl FaultHistory {
             }
         }
 
+        for &id in &cluster.replaced_disks {
+            faults.begin_fault(FaultKind::LostDisk(id), None);
+        }
+        for (&id, timeouts) in &cluster.election_timeouts {
+            if timeouts.min() < Settings::default().election_timeout.min() {
+                faults.begin_fault(FaultKind::ShortTimeouts(Some(id)), None);
+            }
+        }
+
         for node in &cluster.nodes {
             match node.condition {
                 Condition::Up => {}
@@ -244,7 +256,7 @@ impl FaultHistory {
         }
 
         if settings.election_timeout.min() < defaults.election_timeout.min() {
-            self.begin_fault(FaultKind::ShortTimeouts, None);
+            self.begin_fault(FaultKind::ShortTimeouts(None), None);
         }
         if settings.election_timeout.min() == settings.election_timeout.max() {
             self.begin_fault(FaultKind::EqualTimeouts, None);
@@ -280,6 +292,14 @@ impl FaultHistory {
     /// Returns the active fault of this kind.
     pub fn find_active(&self, kind: &FaultKind) -> Option<&InjectedFault> {
         self.active.iter().find(|fault| fault.kind == *kind)
+    }
+
+    /// Returns each server whose disk was lost, with the line of its latest loss, oldest first.
+    pub fn list_lost_disks(&self) -> impl DoubleEndedIterator<Item = (NodeId, Option<StoryLineId>)> {
+        self.active.iter().filter_map(|fault| match fault.kind {
+            FaultKind::LostDisk(id) => Some((id, fault.origin)),
+            _ => None,
+        })
     }
 
     /// Returns the line that began this fault, if it is active.
@@ -410,10 +430,11 @@ impl FaultHistory {
 
     /// Returns the line of the fault behind a timer that is known to be short.
     pub(crate) fn origin_of_short_timer(&self, id: NodeId) -> Option<StoryLineId> {
-        if let Some(line) = self.origin_of(&FaultKind::ShortTimeouts) {
+        let short_timeouts = [Some(id), None].map(FaultKind::ShortTimeouts);
+        if let Some(line) = short_timeouts.iter().find_map(|kind| self.origin_of(kind)) {
             return Some(line);
         }
-        self.find_latest_origin(|kind| *kind == FaultKind::ShortTimeouts || *kind == FaultKind::FastClock(id))
+        self.find_latest_origin(|kind| short_timeouts.contains(kind) || *kind == FaultKind::FastClock(id))
     }
 
     /// Begins a fault, unless it is active already. If it has a line, it ends the faults it
@@ -479,6 +500,7 @@ impl FaultHistory {
         use FaultKind::{Cut, Partition};
 
         let defaults = Settings::default();
+        let is_short_timeout = |millis| Duration::from_millis(millis) < defaults.election_timeout.min();
         match *command {
             Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) => self.mark_server_down(id, line),
             Command::Restart(id) => self.set_fault_active(FaultKind::Down(id), false, line),
@@ -528,6 +550,10 @@ impl FaultHistory {
             Command::DiskFault { node, fault } => {
                 self.set_fault_active(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);
             }
+            Command::ReplaceDisk { node, .. } => {
+                self.set_fault_active(FaultKind::BrokenDisk(node), false, line);
+                self.replace_fault(FaultKind::LostDisk(node), true, line);
+            }
 
             Command::Drift { node, ppm } => {
                 self.set_fault_active(FaultKind::FastClock(node), ppm > 0, line);
@@ -535,8 +561,15 @@ impl FaultHistory {
             }
             Command::ElectionTimeout { min_ms, max_ms } => {
                 self.set_fault_active(FaultKind::EqualTimeouts, min_ms == max_ms, line);
-                let is_short = Duration::from_millis(min_ms) < defaults.election_timeout.min();
-                self.replace_fault(FaultKind::ShortTimeouts, is_short, line);
+                self.end_faults(line, |kind| matches!(kind, FaultKind::ShortTimeouts(_)));
+                self.set_fault_active(FaultKind::ShortTimeouts(None), is_short_timeout(min_ms), line);
+            }
+            Command::ServerTimeout { node, min_ms, .. } => {
+                self.replace_fault(
+                    FaultKind::ShortTimeouts(Some(node)),
+                    is_short_timeout(min_ms),
+                    line,
+                );
             }
             Command::Heartbeat { every_ms } => {
                 let is_rare = Duration::from_millis(every_ms) > defaults.heartbeat;

@@ -345,6 +345,16 @@ impl NarratorMemory {
         Threshold::from_rules(self.rules)
     }
 
+    /// True if a server's disk was ever wiped, or got other files.
+    pub(super) fn has_lost_disk(&self, id: NodeId) -> bool {
+        self.faults.find_active(&FaultKind::LostDisk(id)).is_some()
+    }
+
+    /// True if any server's disk was ever wiped, or got other files.
+    pub(super) fn is_any_disk_lost(&self) -> bool {
+        self.faults.list_lost_disks().next().is_some()
+    }
+
     /// Returns true if all acknowledged entries are on disk. False if one of the rules that ensure
     /// this is broken.
     pub(super) fn copies_are_durable(&self) -> bool {
@@ -396,7 +406,7 @@ impl NarratorMemory {
                 last,
                 snapshot,
                 ..
-            } => self.on_server_started(*node, *term, last.index, *snapshot, record.at),
+            } => self.on_server_started(*node, *term, *last, *snapshot, record.at),
             TraceEvent::Stopped { node, how } => self.on_server_stopped(*node, how),
             TraceEvent::Node { node, event } => self.on_raft_event(*node, event),
             TraceEvent::TimerFired { node, timer, after } => {
@@ -549,6 +559,7 @@ impl NarratorMemory {
             Command::Crash(node) | Command::CutPower(node) | Command::Tear(node) => {
                 self.node_mut(*node).is_down = true;
             }
+            Command::ReplaceDisk { node, files } => self.node_mut(*node).on_disk_replaced(files.is_empty()),
             Command::Freeze(node) => self.node_mut(*node).is_frozen = true,
             Command::Thaw(node) => self.node_mut(*node).is_frozen = false,
             Command::FireTimer(node) => self.node_mut(*node).is_timer_forced = true,
@@ -592,10 +603,14 @@ impl NarratorMemory {
         &mut self,
         id: NodeId,
         term: Term,
-        last_index: LogIndex,
+        last_entry: LogPosition,
         snapshot_index: LogIndex,
         now: VirtualTime,
     ) {
+        if self.has_lost_disk(id) {
+            self.node_mut(id).entries = self.find_log_with_entry(last_entry);
+        }
+        let last_index = last_entry.index;
         let node = self.node_mut(id);
 
         // Forget the entries after the end of the recovered log.
@@ -613,6 +628,17 @@ impl NarratorMemory {
             ..NarratorNodeMemory::default()
         };
         self.reported_dead_links.retain(|(_, to)| *to != id);
+    }
+
+    /// Returns the known entries of any log that has this entry. By Log Matching, the earlier ones are
+    /// the same in all such logs.
+    fn find_log_with_entry(&self, position: LogPosition) -> BTreeMap<LogIndex, Entry> {
+        let mut logs = self.nodes.values().map(|node| &node.entries);
+        let log = logs.find(|log| {
+            log.get(&position.index)
+                .is_some_and(|entry| entry.term == position.term)
+        });
+        log.cloned().unwrap_or_default()
     }
 
     /// Marks a server as down, and forgets its pending proposals and the entries that it has lost.

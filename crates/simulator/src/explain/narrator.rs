@@ -397,6 +397,7 @@ impl Narrator {
                 snapshot,
                 torn_bytes,
             } => Some(fault::describe_server_start(
+                memory,
                 name(node),
                 *term,
                 *last,
@@ -457,7 +458,7 @@ impl Narrator {
                 client::describe_client_answer(memory, wording, name(node), answer)
             }
             TraceEvent::Violated { property, detail } => {
-                Some(fault::describe_violation(wording, property, detail))
+                Some(fault::describe_violation(memory, wording, property, detail))
             }
             TraceEvent::Compared { node, difference } => {
                 Some(tutor::describe_step_difference(name(node), difference))

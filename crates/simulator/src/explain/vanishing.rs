@@ -12,7 +12,7 @@ use raft_consensus::Event;
 use raft_consensus::types::{Entries, Envelope, LogIndex, LogPosition, Message, NodeId, Term, VirtualTime};
 
 use super::memory::NarratorMemory;
-use crate::playground::{ClusterView, MessageId, Record, TraceEvent};
+use crate::playground::{ClusterView, Command, MessageId, Record, TraceEvent};
 
 /// Maximum number of watched entries. Beyond that, the oldest is no longer watched.
 const WATCHED_MAX: usize = 256;
@@ -79,7 +79,9 @@ impl VanishingEntries {
             }
             TraceEvent::Lost { message, .. } => may_have_lost_copy |= self.forget_message(*message),
 
-            TraceEvent::Stopped { .. } => may_have_lost_copy = true,
+            TraceEvent::Stopped { .. } | TraceEvent::Commanded(Command::ReplaceDisk { .. }) => {
+                may_have_lost_copy = true
+            }
             TraceEvent::Started { node, .. } => {
                 // The memory can't tell if a deletion was undone, so stop watching.
                 if self.unsynced_deletions.remove(node).is_some() {

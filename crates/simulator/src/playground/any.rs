@@ -5,7 +5,7 @@ use raft_consensus::types::{NodeId, SerialNumber, SessionId};
 use raft_consensus::{ReadWay, Rule};
 
 // `strategies/src/lib.rs` includes this file too, and provides the same names.
-use super::{Command, DiskFault, DiskSettings, LinkSettings, Load, MessageId, Switch};
+use super::{Command, DiskFault, DiskSettings, FileContent, LinkSettings, Load, MessageId, Switch};
 
 /// Returns a strategy for the IDs of 25 nodes.
 pub fn any_node() -> impl Strategy<Value = NodeId> {
@@ -38,7 +38,7 @@ fn any_disk_fault() -> impl Strategy<Value = DiskFault> {
 }
 
 fn any_read_way() -> impl Strategy<Value = ReadWay> {
-    proptest::sample::select(vec![ReadWay::Log, ReadWay::Index, ReadWay::Lease])
+    proptest::sample::select(vec![ReadWay::Log, ReadWay::Index, ReadWay::Lease, ReadWay::Local])
 }
 
 fn any_switch() -> impl Strategy<Value = Switch> {
@@ -89,6 +89,16 @@ fn any_direct_command() -> impl Strategy<Value = Command> {
         any_node().prop_map(Command::Tear),
         (any_node(), any_disk_fault()).prop_map(|(node, fault)| Command::DiskFault { node, fault }),
         any_node().prop_map(Command::Restart),
+        any_node().prop_map(Command::wipe),
+        (any_node(), any::<Vec<u8>>()).prop_map(|(node, bytes)| Command::ReplaceDisk {
+            node,
+            files: [("wal-0000000001.log".to_owned(), FileContent(bytes.into()))].into(),
+        }),
+        (any_node(), 0..99_999u64, 0..99_999u64).prop_map(|(node, min_ms, max_ms)| Command::ServerTimeout {
+            node,
+            min_ms,
+            max_ms
+        }),
         any_node().prop_map(Command::Freeze),
         any_node().prop_map(Command::Thaw),
         any_node().prop_map(Command::FireTimer),

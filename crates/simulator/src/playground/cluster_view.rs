@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::clock::Clock;
 use super::recording::Unknown;
-use super::settings::{LinkSettings, Settings};
+use super::settings::{LinkSettings, Settings, Span};
 use crate::check::Outline;
 
 /// The visible state of a world at one moment.
@@ -38,6 +38,11 @@ pub struct ClusterView {
     pub partition: Vec<BTreeSet<NodeId>>,
     /// Individual settings of links. All other links use [`Settings::link`].
     pub links: BTreeMap<(NodeId, NodeId), LinkSettings>,
+    /// Individual ranges of election timeouts. Use [`election_timeout`](Self::election_timeout).
+    pub election_timeouts: BTreeMap<NodeId, Span>,
+    /// Nodes whose disks were wiped or replaced. If there is one, the checks only report what a client
+    /// can notice.
+    pub replaced_disks: BTreeSet<NodeId>,
     /// Hash of the trace so far.
     pub trace_hash: u128,
     /// Names of the properties that were violated so far.
@@ -62,6 +67,18 @@ impl ClusterView {
     /// Returns the settings of a link.
     pub fn link(&self, from: NodeId, to: NodeId) -> LinkSettings {
         self.links.get(&(from, to)).copied().unwrap_or(self.settings.link)
+    }
+
+    /// Returns the range of a node's election timeouts.
+    pub fn election_timeout(&self, id: NodeId) -> Span {
+        let own_timeout = self.election_timeouts.get(&id).copied();
+        own_timeout.unwrap_or(self.settings.election_timeout)
+    }
+
+    /// Returns the longest election timeout of any node.
+    pub fn longest_election_timeout(&self) -> Duration {
+        let own_timeouts = self.election_timeouts.values().map(|range| range.max());
+        own_timeouts.fold(self.settings.election_timeout.max(), Duration::max)
     }
 
     /// Returns the leaders, the highest term first. Includes frozen nodes, but no stopped or

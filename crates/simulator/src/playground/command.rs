@@ -1,9 +1,12 @@
 //! The commands that a person or a script can give to a world.
 
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 use raft_consensus::{ReadWay, Rule};
+use raft_server::storage::simulated::FileContent;
 use serde::{Deserialize, Serialize};
 
 use super::cluster_view::MessageId;
@@ -304,6 +307,26 @@ pub enum Command {
         #[serde(default)]
         learners: Vec<NodeId>,
     } = 62,
+    /// Gives a node a new disk. A running node stops, and starts again from that disk at once. A
+    /// stopped one stays stopped.
+    ReplaceDisk {
+        /// The node.
+        node: NodeId,
+        /// The files of a log by name, with up to [`Command::FILE_BYTES_MAX`] in all. By default the
+        /// disk is empty.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        files: BTreeMap<String, FileContent>,
+    } = 63,
+    /// Changes the range of one node's election timeouts, until the range is set for all nodes. A
+    /// running timer keeps its deadline.
+    ServerTimeout {
+        /// The node.
+        node: NodeId,
+        /// Lower bound, in milliseconds.
+        min_ms: u64,
+        /// Upper bound, in milliseconds.
+        max_ms: u64,
+    } = 64,
 }
 
 /// A command with the moment at which it was given.
@@ -386,6 +409,14 @@ pub enum CommandError {
     /// A setting is invalid.
     #[error("{0}")]
     Setting(&'static str),
+    /// The files in a node's folder can't become its disk.
+    #[error("The files in {folder} {problem}. Put the old ones back, or wipe the server", folder = folder.display())]
+    Files {
+        /// The node's folder.
+        folder: PathBuf,
+        /// The rest of the sentence, e.g. `belong to another cluster`.
+        problem: String,
+    },
 }
 
 fn default_session_timeout() -> u64 {
@@ -427,6 +458,8 @@ impl Command {
             | Self::FireTimer(id)
             | Self::DiskFault { node: id, .. }
             | Self::Drift { node: id, .. }
+            | Self::ReplaceDisk { node: id, .. }
+            | Self::ServerTimeout { node: id, .. }
             | Self::Snapshot(id)
             | Self::Transfer(id)
             | Self::JoinVia(id)
@@ -494,6 +527,17 @@ impl Command {
 
     /// Default time after which an unused session expires, in milliseconds.
     pub const SESSION_TIMEOUT_MS: u64 = 60_000;
+
+    /// Maximum size of the files in [`Command::ReplaceDisk`], in bytes. Saves and scripts contain them.
+    pub const FILE_BYTES_MAX: u64 = 8 << 20;
+
+    /// Returns the command that gives a node an empty disk.
+    pub const fn wipe(node: NodeId) -> Self {
+        Self::ReplaceDisk {
+            node,
+            files: BTreeMap::new(),
+        }
+    }
 }
 
 pub(super) fn milliseconds(number: u64) -> Duration {

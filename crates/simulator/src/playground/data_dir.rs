@@ -3,7 +3,6 @@
 //! The cluster file also marks the folder as usable. It is removed while a save is written into the nodes'
 //! folders, and written again afterwards.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -33,9 +32,6 @@ pub(super) struct DataDir {
     pub syncing: Syncing,
     /// The state machine that the description of the cluster names.
     pub machine_vtable: &'static MachineVtable,
-    /// The servers that could not start from their files. Their folders are never changed, so that
-    /// the user can still repair them.
-    pub damaged_servers: BTreeSet<NodeId>,
 }
 
 impl DataDir {
@@ -45,7 +41,6 @@ impl DataDir {
             path,
             syncing: Syncing::IfPossible,
             machine_vtable: vtable,
-            damaged_servers: BTreeSet::new(),
         }
     }
 
@@ -61,8 +56,13 @@ impl DataDir {
 
     /// True if the folder contains the cluster file.
     pub(super) fn is_marked(&self) -> bool {
-        self.path.join(CLUSTER_FILE).exists()
+        is_data_dir(&self.path)
     }
+}
+
+/// True if a folder contains the description of a cluster.
+pub fn is_data_dir(folder: &Path) -> bool {
+    folder.join(CLUSTER_FILE).exists()
 }
 
 /// Description of the cluster in a data directory.

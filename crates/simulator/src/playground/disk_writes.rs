@@ -1,6 +1,7 @@
 //! Writes on a node's simulated disk, and whether a power failure could lose them. For the screen.
 
 use std::ops::Range;
+use std::path::PathBuf;
 
 use raft_consensus::types::{NodeId, VirtualTime, WriteSequence};
 use raft_server::storage::simulated::SimulatedDisk;
@@ -22,6 +23,8 @@ pub struct DiskRecords {
     pub torn: Option<TornTail>,
     /// Reason why the disk is unreadable, if it is.
     pub unreadable: Option<String>,
+    /// The folder with the disk's real files, if it has any.
+    pub folder: Option<PathBuf>,
 }
 
 /// One write to the log store of a node.
@@ -98,6 +101,7 @@ impl DiskRecords {
             writes: writes.collect(),
             torn: listing.torn,
             unreadable: None,
+            folder: None,
         }
     }
 
@@ -109,6 +113,7 @@ impl DiskRecords {
             writes: Vec::new(),
             torn: None,
             unreadable: Some(reason),
+            folder: None,
         }
     }
 

@@ -1,4 +1,5 @@
-//! Real files that mirror a node's simulated disk. A run never depends on them.
+//! Real files that mirror a node's simulated disk. They affect a run only through a recorded command, which
+//! contains their bytes.
 //!
 //! So an I/O error does not fail the node. The methods return it as a message for the user, and mirroring
 //! stops until the files are written again.
@@ -6,21 +7,65 @@
 //! The user may keep other files in a node's folder. Only the log's files are read, written and deleted.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
+use std::ffi::OsStr;
+use std::path::Path;
+use std::{fs, io};
 
 use raft_consensus::types::disk::Disk;
 use raft_server::storage;
+use raft_server::storage::DiskOp;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::is_log_file;
-use raft_server::storage::{DiskOp, Syncing};
+
+/// Returns the name and the length of each of the log's files in a node's folder, which may be missing.
+pub(super) fn list_log_files(folder: &Path) -> io::Result<BTreeMap<String, u64>> {
+    let entries = match fs::read_dir(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
+        entries => entries?,
+    };
+
+    let mut lengths = BTreeMap::new();
+    for entry in entries {
+        let path = entry?.path();
+        let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
+        if !is_log_file(name) {
+            continue;
+        }
+
+        // Reading a pipe or a device might never end.
+        let metadata = fs::metadata(&path)?;
+        if !metadata.is_file() {
+            return Err(io::Error::other(format!("{name} is not a file")));
+        }
+        lengths.insert(name.to_owned(), metadata.len());
+    }
+    Ok(lengths)
+}
 
 /// Returns the name and the content of each of the log's files in a node's folder.
-pub(super) fn read_log_files(disk: &RealDisk) -> io::Result<BTreeMap<String, Vec<u8>>> {
-    let names = disk.list()?.into_iter().filter(|name| is_log_file(name));
+pub(super) fn read_log_files(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+    let names = list_log_files(folder)?.into_keys();
     names
-        .map(|name| disk.read(&name).map(|bytes| (name, bytes)))
+        .map(|name| fs::read(folder.join(&name)).map(|bytes| (name, bytes)))
         .collect()
+}
+
+/// Returns the name and the content of each of the log's files on a disk. The disk in a save can have other
+/// files too.
+pub(super) fn collect_log_files(disk: &SimulatedDisk) -> BTreeMap<String, Vec<u8>> {
+    let mut contents = disk.contents();
+    contents.retain(|name, _| is_log_file(name));
+    contents
+}
+
+/// True if the log's files in a folder are exactly these. A file of another length is not read.
+pub(super) fn has_log_files(folder: &Path, contents: &BTreeMap<String, Vec<u8>>) -> bool {
+    let expected_lengths = contents
+        .iter()
+        .map(|(name, bytes)| (name.clone(), bytes.len() as u64));
+    list_log_files(folder).is_ok_and(|lengths| lengths.into_iter().eq(expected_lengths))
+        && read_log_files(folder).is_ok_and(|files| files == *contents)
 }
 
 /// The files of one node.
@@ -67,8 +112,13 @@ impl DiskFileMirror {
 
     /// Makes the log's files in the folder equal to those in `contents`.
     fn write_difference(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
-        let changes = storage::difference(&read_log_files(&self.disk)?, contents);
+        let changes = storage::difference(&read_log_files(self.disk.directory())?, contents);
         changes.iter().try_for_each(|change| self.apply(change))
+    }
+
+    /// True if the files no longer follow the disk.
+    pub(super) const fn has_failed(&self) -> bool {
+        self.failure.is_some()
     }
 
     /// Rewrites the files that another program has deleted or changed, and returns a message if there were
@@ -76,39 +126,41 @@ impl DiskFileMirror {
     pub(super) fn repair_files(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
         let failure_message = self.apply_changes(disk.drain_journal());
 
-        let contents = disk.contents();
-        let differs = |(name, bytes): (&String, &Vec<u8>)| {
-            is_log_file(name) && self.disk.read(name).ok().as_ref() != Some(bytes)
-        };
+        let contents = collect_log_files(disk);
         let was_changed_outside = match self.failure {
             // After any other failure, such as a full disk, the files differ without outside changes.
-            Some(kind) => kind == io::ErrorKind::NotFound,
-            None => contents.iter().any(differs),
+            Some(io::ErrorKind::NotFound) => true,
+            Some(_) => return failure_message,
+            None => !has_log_files(self.disk.directory(), &contents),
         };
-        if !was_changed_outside {
-            return failure_message;
+
+        // Even equal files can be new ones, as after a backup was put back. So always reopen them.
+        self.failure = None;
+        let mut result = self.reopen_folder();
+        if was_changed_outside && result.is_ok() {
+            self.unsynced.retain(|name| contents.contains_key(name));
+            result = self.write_difference(&contents);
         }
 
-        self.failure = None;
-        let written = self.reopen_and_rewrite(&contents);
-        self.stop_mirroring_on_error(written).or_else(|| {
-            Some(format!(
-                "Files in {} were deleted or changed. They are only copies of a simulated disk, so nothing \
-                 is lost, and they are written again",
-                self.disk.directory().display()
-            ))
+        self.stop_mirroring_on_error(result).or_else(|| {
+            was_changed_outside.then(|| {
+                format!(
+                    "Files in {} were deleted or changed, and are written again. A change counts only \
+                     if you make it while the server is down, and then restart the server",
+                    self.disk.directory().display()
+                )
+            })
         })
     }
 
-    fn reopen_and_rewrite(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
+    fn reopen_folder(&mut self) -> io::Result<()> {
         // The open files may be the deleted ones. If the folder is still locked, this mirror holds the lock.
-        self.disk = match RealDisk::open_with(self.disk.directory(), Syncing::IfPossible) {
+        self.disk = match RealDisk::open_with(self.disk.directory(), self.disk.syncing()) {
             Ok(disk) => disk,
             Err(DirectoryError::InUse { .. }) => self.disk.share().ok_or(io::ErrorKind::Unsupported)?,
             Err(error) => return Err(io::Error::other(error)),
         };
-        self.unsynced.retain(|name| contents.contains_key(name));
-        self.write_difference(contents)
+        Ok(())
     }
 
     /// Applies changes of the disk to the files. Returns a message at the first failure, and does
@@ -134,7 +186,13 @@ impl DiskFileMirror {
         for name in std::mem::take(&mut self.unsynced) {
             self.disk.sync_now(&name)?;
         }
-        self.disk.sync_directory()
+        self.disk.sync_directory()?;
+
+        // Close the files until their next change. On Windows, the user can't delete a file that is open.
+        if let Some(disk) = self.disk.share() {
+            self.disk = disk;
+        }
+        Ok(())
     }
 
     /// Applies a change to the files, and remembers which of them need a sync.

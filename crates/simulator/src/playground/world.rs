@@ -6,6 +6,7 @@
 
 mod audit;
 mod calls;
+mod changed_files;
 mod checkpoint;
 mod checks;
 mod clients;
@@ -14,6 +15,7 @@ mod effects;
 mod event_queue;
 mod examiner;
 mod execute;
+mod folder;
 mod image;
 mod load;
 mod programs;
@@ -63,7 +65,7 @@ use super::network::SimulatedNetwork;
 use super::program::WrongStep;
 use super::random::RandomSource;
 use super::record::{Record, Timer, TraceEvent};
-use super::settings::{DiskSettings, Settings};
+use super::settings::{DiskSettings, Settings, Span};
 use super::timeline::Rewind;
 use super::trace::TraceBuffer;
 use crate::check::Violation;
@@ -183,6 +185,9 @@ struct SimulatedServerState {
     last_sync_due: VirtualTime,
     /// `None` means the disk settings of the world.
     disk_settings: Option<DiskSettings>,
+    /// Range of its election timeouts. `None` means that of the world. It only sets timers, so leases
+    /// stay safe.
+    election_timeout: Option<Span>,
     /// Events that wait for the frozen node to be thawed.
     backlog: VecDeque<FrozenNodeEvent>,
     /// Reason why the node stopped, if it failed by itself.
@@ -359,7 +364,7 @@ impl<M: Inspect + Default> World<M> {
         &self.settings
     }
 
-    /// Makes the files that mirror the nodes' disks durable.
+    /// Makes the files that mirror the nodes' disks durable. Those of stopped nodes are already.
     #[inline(never)]
     pub fn sync_mirrors(&mut self) {
         self.repair_mirrors();
@@ -369,15 +374,6 @@ impl<M: Inspect + Default> World<M> {
             if let HostResponse::Done(Some(mirror_error)) = self.host.call(id, HostRequest::SyncMirror) {
                 self.mirror_errors.push(mirror_error);
             }
-        }
-
-        for server in self.nodes.values_mut() {
-            let mirror = server
-                .stopped
-                .as_mut()
-                .and_then(|stopped| stopped.mirror.as_mut());
-            self.mirror_errors
-                .extend(mirror.and_then(super::mirror::DiskFileMirror::sync));
         }
     }
 
@@ -485,10 +481,11 @@ impl<M: Inspect + Default> World<M> {
     pub fn find_state_machine_mistake(&mut self) -> Option<Arc<StateMachineFinding>> {
         let violation = self.violation()?.clone();
 
-        // If a rule of Raft is off, that is the likelier cause.
+        // A rule that is off, or a lost disk, is the likelier cause.
         let has_all_rules = self.settings.rules.broken().next().is_none();
+        let has_no_other_cause = has_all_rules && self.checks.replaced_disks().is_empty();
         let find_again = || {
-            if has_all_rules {
+            if has_no_other_cause {
                 self.reference_machine.search_for_mistake_behind(&violation)
             } else {
                 None

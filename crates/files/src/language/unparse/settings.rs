@@ -28,6 +28,9 @@ pub fn format_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
         let range = format_millis_range(settings.election_timeout);
         lines.push(format!("election-timeout {range}"));
     }
+    for (id, range) in &context.cluster.election_timeouts {
+        lines.push(format!("election-timeout {id} {}", format_millis_range(*range)));
+    }
     if settings.heartbeat != defaults.heartbeat {
         let millis = settings.heartbeat.as_secs_f64() * 1000.0;
         lines.push(format!("heartbeat {millis}"));

@@ -81,6 +81,6 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Read,
         parse_read,
     )
-    .with_syntax("read [N] KEY [by log|index|lease]")
+    .with_syntax("read [N] KEY [locally|by log|index|lease]")
     .with_form_and_example(ArgumentForm::Text, "read x"),
 ];

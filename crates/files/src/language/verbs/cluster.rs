@@ -2,14 +2,12 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{
-    parse_count, parse_election_timeout_range, parse_heartbeat_interval, require_argument,
-};
+use super::super::arguments::{parse_count, parse_heartbeat_interval, require_argument};
 use super::super::cluster::{
     parse_break_rule, parse_compaction_policy, parse_node_command_with_via, parse_promote, parse_reconfigure,
     parse_rule_to_restore, parse_switch,
 };
-use super::super::node::{parse_node_command, parse_snapshot};
+use super::super::node::{parse_election_timeout, parse_node_command, parse_snapshot};
 use super::super::normalize::ArgumentForm;
 use super::{ClusterCommandSpec, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
@@ -22,14 +20,11 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     verb(
         "election-timeout",
         "election-timeout SPAN",
-        "set the range of the election timeouts",
+        "set the election timeouts of all servers, or one",
         CommandKind::Set,
-        |text, context| {
-            reject_server_as_time(text, ("election-timeout", "elect"), context)?;
-            let (min_ms, max_ms) = parse_election_timeout_range(text)?;
-            Ok(Command::ElectionTimeout { min_ms, max_ms })
-        },
+        parse_election_timeout,
     )
+    .with_syntax("election-timeout [N] SPAN")
     .with_aliases(&["timeout"])
     .with_form_and_example(ArgumentForm::Amount, "election-timeout 200..400"),
     verb(

@@ -8,7 +8,7 @@ use super::super::node::{
     parse_node_list_command, parse_restart,
 };
 use super::super::normalize::ArgumentForm;
-use super::{ClusterCommandSpec, multi_command_verb, verb};
+use super::{ClusterCommandSpec, WIPE, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterCommandSpec] = &[
@@ -40,6 +40,15 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command(text, context, Command::Tear),
     )
     .with_form_and_example(ArgumentForm::Servers, "tear 2"),
+    multi_command_verb(
+        WIPE,
+        "wipe N",
+        "make servers lose their whole disk",
+        CommandKind::Wipe,
+        |text, context| parse_node_list_command(text, context, |_| true, |node| Command::wipe(node.id)),
+    )
+    .with_syntax("wipe SERVERS|all")
+    .with_form_and_example(ArgumentForm::Servers, "wipe 2"),
     multi_command_verb(
         "freeze",
         "freeze N",

@@ -21,7 +21,7 @@ use super::{
     MessageContentFile, NODES_MAX, SnapshotFile,
 };
 use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels, TypedLogs};
-use crate::save::scalar::{List, Seconds, is_default, serialize_without_some};
+use crate::save::scalar::{List, Milliseconds, Seconds, is_default, serialize_without_some};
 
 /// The number of new servers, a list of servers, or their logs as a text.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,6 +41,17 @@ impl NodesFile {
             Self::Typed { logs, .. } => Some(logs.labels.clone()),
             Self::Count(_) | Self::Listed(_) => None,
         }
+    }
+
+    /// Returns each disk that the file contains, with the ID of its server.
+    pub(in crate::save) fn list_disks(&self) -> Vec<(NodeId, DiskImage)> {
+        let Self::Listed(nodes) = self else {
+            return Vec::new();
+        };
+        let numbered_nodes = (1..).map(NodeId::new).zip(nodes.iter());
+        numbered_nodes
+            .filter_map(|(position, node)| Some((node.id.unwrap_or(position), node.disk.clone()?)))
+            .collect()
     }
 }
 
@@ -272,6 +283,12 @@ pub(in crate::save) struct NodeFile {
     /// By default those of the cluster.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) disk_settings: Option<DiskSettingsFile>,
+    /// The last committed entry at the time when the disk was wiped or replaced.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(in crate::save) disk_replaced_after: Option<LogPosition>,
+    /// By default those of the cluster.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(in crate::save) election_timeout_ms: Option<(Milliseconds, Milliseconds)>,
     /// Contents of the disk. By default a disk is created from the term, vote and log.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) disk: Option<DiskImage>,

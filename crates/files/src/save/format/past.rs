@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 use super::super::joined::can_join_previous_command;
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
-use super::super::script::ScriptLineFile;
+use super::super::script::{ScriptLineFile, needs_latest_version};
 use super::super::to_file::required_save_version;
 use super::super::{
-    Fingerprint, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError, parse_save_file,
-    render_without_comments, validate_and_build_save,
+    Fingerprint, JOINED_VERSION, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError,
+    parse_save_file, render_without_comments, validate_and_build_save,
 };
 use super::LIST_LENGTH_MAX;
 
@@ -251,8 +251,11 @@ impl PastFile {
     /// Returns the lowest format version that can express this past. `self` must have been created
     /// from `past`.
     pub(in crate::save) fn required_format_version(&self, past: &Past) -> u64 {
-        let version = if !self.joined.is_empty() {
+        let mut commands = past.branches.iter().flat_map(|branch| &branch.commands);
+        let version = if commands.any(|timed| needs_latest_version(&timed.command)) {
             SAVE_VERSION
+        } else if !self.joined.is_empty() {
+            JOINED_VERSION
         } else if self.running || !self.redo.is_empty() {
             POSE_VERSION
         } else {

@@ -6,10 +6,11 @@ use raft_consensus::types::{Incarnation, NodeId};
 use raft_server::node;
 use raft_server::storage::simulated::{DiskImage, FileImage, FileOp, SimulatedDisk};
 use raft_server::storage::wal::Recovered;
-use raft_simulator::playground::{Condition, WorldImage};
+use raft_simulator::playground::{BacklogImage, Condition, WorldImage};
 
 use super::{SaveProblem, ensure};
 use crate::save::format::NodeFile;
+use crate::save::scalar::List;
 
 /// Maximum size of all disks together. It is more than a save can contain, but fits in memory.
 const TOTAL_DISK_BYTES_MAX: u64 = 64 << 20;
@@ -48,8 +49,8 @@ fn max_file_length(file: &FileImage) -> u64 {
     max_length
 }
 
-/// Takes the node's disk out of `file` and checks that it holds `persistent`. If the save has no
-/// disk, creates one from `persistent`.
+/// Takes the node's disk out of `file` if it holds `persistent`. Otherwise creates one from `persistent`:
+/// the save has no disk, or a person has edited its text.
 pub(super) fn take_or_create_disk(
     id: NodeId,
     file: &mut NodeFile,
@@ -57,11 +58,13 @@ pub(super) fn take_or_create_disk(
     world: &WorldImage,
 ) -> Result<NodeDisk, SaveProblem> {
     if let Some(image) = file.disk.take() {
-        check_disk_contents(id, &image, file.state, persistent, world)?;
-        return Ok(NodeDisk {
-            image,
-            synced_bytes: file.counters.synced_bytes,
-        });
+        if holds_state(id, &image, file.state, persistent, world)? {
+            return Ok(NodeDisk {
+                image,
+                synced_bytes: file.counters.synced_bytes,
+            });
+        }
+        forget_pending_writes(file);
     }
 
     match world.prepared_disk(id, persistent.clone()) {
@@ -73,26 +76,32 @@ pub(super) fn take_or_create_disk(
     }
 }
 
-/// Checks that recovering from `disk` yields the term, vote, snapshot and log that the save states.
-fn check_disk_contents(
+/// Drops what depends on writes to the node's old disk. On a new disk, everything is durable.
+fn forget_pending_writes(file: &mut NodeFile) {
+    file.writes = List::default();
+    file.held = List::default();
+    file.durable = None;
+    file.backlog
+        .0
+        .retain(|event| !matches!(event, BacklogImage::Write(_)));
+}
+
+/// True if recovering from `disk` yields the term, vote, snapshot and log that the save states.
+fn holds_state(
     id: NodeId,
     disk: &DiskImage,
     condition: Condition,
     expected: &Persistent,
     world: &WorldImage,
-) -> Result<(), SaveProblem> {
+) -> Result<bool, SaveProblem> {
     let settings = world.node_settings(id, Incarnation::default());
     let restored_disk = SimulatedDisk::restore(disk.clone())
         .map_err(|error| SaveProblem(format!("its disk is invalid: {error}")))?;
 
     match node::inspect(&settings, &restored_disk) {
-        Ok(recovered) => ensure(
-            matches_persistent_state(&recovered, expected),
-            "its disk does not hold this term, vote, snapshot and log; \
-             delete its `disk:` to have one made from them",
-        ),
+        Ok(recovered) => Ok(matches_persistent_state(&recovered, expected)),
         // A stopped node may have an unreadable disk. The save then has no term, vote or log.
-        Err(_) if condition == Condition::Down && is_empty_state(expected) => Ok(()),
+        Err(_) if condition == Condition::Down && is_empty_state(expected) => Ok(true),
         Err(error) => Err(SaveProblem(format!(
             "its disk can't be read ({error}); delete its `disk:` to have one made from its log"
         ))),

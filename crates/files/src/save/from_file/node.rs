@@ -13,7 +13,7 @@ use super::entry::{build_entries, check_order_of_terms};
 use super::process::NodeProcessImageBuilder;
 use super::route::{build_routes, restore_or_schedule_next_gossip};
 use super::snapshot::build_snapshot;
-use super::{EventOrderCounter, MemberCount, SaveProblem, ensure};
+use super::{EventOrderCounter, MemberCount, SaveProblem, build_span, ensure};
 use crate::language::typed_logs::{TypedLogEntry, TypedLogRow, TypedLogs};
 use crate::save::format::{EntryFile, NodeFile, PayloadFile};
 use crate::save::scalar::neutralised;
@@ -153,6 +153,10 @@ pub(super) fn build_node(
     let gossip = restore_or_schedule_next_gossip(id, &file, image, order_counter)?;
     let disk = take_or_create_disk(id, &mut file, &persistent, image)?;
     let disk_settings = file.disk_settings.map(DiskSettings::try_from).transpose()?;
+    let election_timeout = file
+        .election_timeout_ms
+        .map(|range| build_span("election_timeout_ms", range));
+    let election_timeout = election_timeout.transpose()?;
 
     let mut node = NodeImage {
         id,
@@ -166,6 +170,8 @@ pub(super) fn build_node(
         gossips: file.counters.gossips,
         disk: disk.image,
         disk_settings,
+        disk_replaced_after: file.disk_replaced_after,
+        election_timeout,
         syncs_begun: file.counters.syncs,
         last_sync_due: file.counters.last_sync_due,
         process: None,

@@ -1,6 +1,6 @@
 //! Checks which commands a task allows, and explains why it refuses the others.
 
-use raft_consensus::Rule;
+use raft_consensus::{ReadWay, Rule};
 use raft_simulator::playground::{Command, ServerNames};
 
 use super::Task;
@@ -32,6 +32,14 @@ impl<'a> AttemptedCommands<'a> {
         let forbidden = self.commands.iter().find(|command| !task.is_allowed(command))?;
         if let Some(rule) = rule_changed_by(forbidden) {
             return Some(format_rule_refusal(forbidden, rule, &task.rules));
+        }
+
+        if let Some(action) = find_action_that_no_task_allows(forbidden) {
+            return Some(format!("A task does not allow {action}"));
+        }
+
+        if CommandKind::of(forbidden) == CommandKind::Wipe {
+            return Some("This task does not allow `wipe`. Its disks keep their data".to_owned());
         }
 
         let formatter =
@@ -89,7 +97,10 @@ impl Task {
     fn is_allowed(&self, command: &Command) -> bool {
         match rule_changed_by(command) {
             Some(rule) => self.rules.contains(&rule),
-            None => self.permit.contains(&CommandKind::of(command)),
+            None => {
+                find_action_that_no_task_allows(command).is_none()
+                    && self.permit.contains(&CommandKind::of(command))
+            }
         }
     }
 
@@ -115,8 +126,13 @@ impl Task {
 
     /// Returns the verbs for the kinds in `permit`, or just `all actions` if no kind is missing.
     fn list_permitted_verbs(&self) -> Vec<&'static str> {
-        if permittable_kinds().all(|kind| self.permit.contains(&kind)) {
-            return vec!["all actions"];
+        if default_kinds().all(|kind| self.permit.contains(&kind)) {
+            let has_wipe = self.permit.contains(&CommandKind::Wipe);
+            return if has_wipe {
+                vec!["all actions", "wipe"]
+            } else {
+                vec!["all actions"]
+            };
         }
 
         let mut verb_names = Vec::new();
@@ -161,17 +177,30 @@ fn representative_verbs(kind: CommandKind) -> Vec<&'static str> {
     }
 }
 
-/// Returns all kinds of commands that a task's `permit` list governs.
-pub(super) fn permittable_kinds() -> impl Iterator<Item = CommandKind> {
+/// Returns the kinds of commands that a task without a `permit` list allows. A wipe would solve most tasks.
+pub(super) fn default_kinds() -> impl Iterator<Item = CommandKind> {
     CommandKind::ALL
         .iter()
         .copied()
-        .filter(|kind| is_permittable(*kind))
+        .filter(|kind| is_permittable(*kind) && *kind != CommandKind::Wipe)
 }
 
 /// True if `permit` governs this kind. Breaking and restoring rules is governed by `rules` instead.
 fn is_permittable(kind: CommandKind) -> bool {
     !matches!(kind, CommandKind::Break | CommandKind::Keep)
+}
+
+/// Names a command that is a shortcut to many goals, although its kind is harmless. Returns `None` for
+/// any other.
+fn find_action_that_no_task_allows(command: &Command) -> Option<&'static str> {
+    match command {
+        Command::Read {
+            way: ReadWay::Local, ..
+        } => Some("local reads"),
+        Command::ServerTimeout { .. } => Some("timeouts for a single server"),
+        Command::ReplaceDisk { files, .. } if !files.is_empty() => Some("changed files"),
+        _ => None,
+    }
 }
 
 /// Returns the rule that a command breaks or restores.

@@ -11,7 +11,7 @@ use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
 use super::goal::{Goal, UnresolvedTaskGoal};
-use super::permit::permittable_kinds;
+use super::permit::default_kinds;
 use super::question::Question;
 use super::shipped::{KIND, TASKS};
 use super::variant::{StudentNameMatching, Variant, find_placeholder};
@@ -533,7 +533,7 @@ impl TaskFile<'_> {
         let time_limit = self.time_limit();
         let permit = match self.permit {
             Some(kinds) => kinds.into_iter().map(|PermittedCommandKind(kind)| kind).collect(),
-            None => permittable_kinds().collect(),
+            None => default_kinds().collect(),
         };
 
         // If `start` is a string, it may name a built-in scene.

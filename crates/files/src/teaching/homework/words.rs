@@ -127,7 +127,7 @@ pub const COMMANDS: &[(&str, &str)] = &[
     ("CloseSession(session: 4)", "the client closes it"),
     (
         "Read(query: \"get x\")",
-        "a client reads; `way: Lease` or `way: Log` is another way to do it",
+        "a client reads; `way` can also be `Lease`, `Log` or `Local`",
     ),
     (
         "Crash(3)",
@@ -136,6 +136,7 @@ pub const COMMANDS: &[(&str, &str)] = &[
     ("CutPower(3)", "and everything that was not synced is lost"),
     ("Tear(3)", "the power fails in the middle of a write"),
     ("Restart(3)", "S3 starts again from its disk"),
+    ("ReplaceDisk(node: 3)", "S3 loses its disk, as after `wipe 3`"),
     ("Freeze(3)", "S3 does nothing, and forgets nothing"),
     ("Thaw(3)", "S3 continues"),
     ("FireTimer(3)", "S3's timer expires now"),
@@ -214,6 +215,10 @@ pub const COMMANDS: &[(&str, &str)] = &[
     ("PreVote(On)", "PreVote is used"),
     ("CheckQuorum(On)", "CheckQuorum is used"),
     ("Lease(On)", "leaders answer reads with a lease"),
+    (
+        "ServerTimeout(node: 3, min_ms: 100, max_ms: 120)",
+        "the range of S3's election timeouts",
+    ),
     (
         "ElectionTimeout(min_ms: 150, max_ms: 300)",
         "the range of the election timeouts",

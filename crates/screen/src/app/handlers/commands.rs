@@ -27,7 +27,12 @@ pub(crate) fn execute_cluster_command<W: Playable>(cx: &mut Workspace<W>, comman
         return false;
     }
 
-    let result = cx.session.command(command);
+    // A task and the course must be the same for every student, so they never read files.
+    let reads_files = cx.view.course.is_none() && cx.files.task_end_time().is_none();
+    let result = match command {
+        Command::Restart(node) if reads_files => cx.session.restart_from_files(node),
+        command => cx.session.command(command),
+    };
     let is_accepted = result.is_ok();
     match result {
         Ok(()) => travel::announce_new_branch(cx),

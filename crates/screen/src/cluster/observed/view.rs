@@ -126,6 +126,8 @@ impl ObservedView {
             cut: BTreeSet::new(),
             partition: Vec::new(),
             links: BTreeMap::new(),
+            election_timeouts: BTreeMap::new(),
+            replaced_disks: BTreeSet::new(),
             trace_hash: 0,
             broken: self
                 .violated_properties

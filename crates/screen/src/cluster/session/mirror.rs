@@ -1,6 +1,7 @@
-//! Counts the user's actions, and decides which run the data folder follows.
+//! Counts the user's actions, and decides which run the data folder follows and when it is read.
 
-use raft_simulator::playground::BranchId;
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{BranchId, Command, CommandError, Condition};
 
 use super::{Playable, RewindableCluster};
 
@@ -59,6 +60,42 @@ impl<W: Playable> RewindableCluster<W> {
         if self.data_folder_sync_target != DataFolderSyncTarget::Never {
             self.data_folder_sync_target = DataFolderSyncTarget::Branch(self.timeline.branch().id());
         }
+    }
+
+    /// Restarts a server from the files in its folder. If the user has changed them, a command with their
+    /// bytes is recorded first, so that the run can be repeated without them. One undo reverts both.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the server can't restart, or if the files can't become its disk. Nothing is
+    /// recorded then.
+    pub(crate) fn restart_from_files(&mut self, node: NodeId) -> Result<(), CommandError> {
+        let first_index = self.commands().len();
+        if let Some(replacement) = self.read_changed_files(node)? {
+            self.command(replacement)?;
+        }
+
+        self.command(Command::Restart(node))?;
+        self.join_commands_for_undo(first_index);
+        Ok(())
+    }
+
+    /// Reads the folder of a stopped server, unless the session shows the past. An undo makes the moment
+    /// before its command the present.
+    fn read_changed_files(&mut self, node: NodeId) -> Result<Option<Command>, CommandError> {
+        if self.timeline.is_past(&self.world) && !self.time_travel.has_undone() {
+            return Ok(None);
+        }
+
+        // The restart makes the folder follow this run. That keeps the files of a server whose disk is the same.
+        let is_down = self
+            .cluster
+            .node(node)
+            .is_some_and(|node| node.condition == Condition::Down);
+        if is_down && self.data_folder_sync_target != DataFolderSyncTarget::Never {
+            self.world.resume_files();
+        }
+        self.world.read_changed_files(node)
     }
 
     /// Syncs the files that mirror the servers' disks. Called when time is paused.

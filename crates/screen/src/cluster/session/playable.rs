@@ -123,6 +123,20 @@ pub trait Playable: Rewind + Sized {
     /// Writes the current state to the user's data folder, if the folder still has another state.
     fn resume_files(&mut self) {}
 
+    /// True if the files are in a temporary folder, which follows whatever is shown.
+    fn has_temporary_files(&self) -> bool {
+        false
+    }
+
+    /// If the files of a stopped server have changed, returns the command that makes them its disk.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the files can't become its disk.
+    fn read_changed_files(&mut self, _node: NodeId) -> Result<Option<Command>, CommandError> {
+        Ok(None)
+    }
+
     /// Returns the errors of the mirror files since the last call, as messages for the user.
     fn drain_complaints(&mut self) -> Vec<String>;
 

@@ -124,7 +124,7 @@ impl<W: Playable> RewindableCluster<W> {
         }
 
         self.record_end_state_of_exited_branch();
-        if self.is_mirrored_to_data_folder() {
+        if self.is_mirrored_to_data_folder() || self.world.has_temporary_files() {
             self.world.resume_files();
         }
 
@@ -337,12 +337,12 @@ impl<W: Playable> RewindableCluster<W> {
         self.refresh_derived_state();
     }
 
-    /// Makes the last command and the one before it one step for [`undo`](Self::undo).
-    pub(crate) fn join_last_command_for_undo(&mut self) {
-        if let Some(last_index) = self.timeline.commands().len().checked_sub(1) {
-            let branch = self.timeline.branch().id();
-            self.time_travel.joined_commands.insert((branch, last_index));
-        }
+    /// Makes all commands from the index `first` on one step for [`undo`](Self::undo).
+    pub(crate) fn join_commands_for_undo(&mut self, first: usize) {
+        let branch = self.timeline.branch().id();
+        let later_indices = first + 1..self.timeline.commands().len();
+        let joined_commands = later_indices.map(|index| (branch, index));
+        self.time_travel.joined_commands.extend(joined_commands);
     }
 
     /// True if this command of the current branch is undone together with the command before it.

@@ -31,14 +31,14 @@ pub(super) fn add_lost_entry_steps_and_get_verdict(
     let story = chain.story;
     let facts = story.line_facts(deciding_line);
 
-    // Only a broken rule can lose a confirmed write.
-    let broken_rules: Vec<_> = facts
+    // Only a broken rule or a lost disk can lose a confirmed write.
+    let unsafe_faults: Vec<_> = facts
         .faults
         .active_faults()
-        .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_)))
+        .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_) | FaultKind::LostDisk(_)))
         .collect();
     if matches!(request.answer, Some(RequestAnswer::Done(_))) {
-        chain.add_causes(broken_rules.iter().filter_map(|fault| fault.origin));
+        chain.add_causes(unsafe_faults.iter().filter_map(|fault| fault.origin));
     }
 
     if facts.vanished_entries.contains(&entry.position) {
@@ -50,7 +50,7 @@ pub(super) fn add_lost_entry_steps_and_get_verdict(
     if request.status() != RequestStatus::Doomed {
         return None;
     }
-    let outcome = if broken_rules.is_empty() {
+    let outcome = if unsafe_faults.is_empty() {
         ", and will replace it"
     } else {
         ""

@@ -141,7 +141,7 @@ fn add_missing_majority(
 
 /// Returns the servers that have an entry on disk after `lines`, and the last line that has changed
 /// them. `lines` begins with the line that has appended the entry.
-fn find_holders_and_last_change(
+pub(super) fn find_holders_and_last_change(
     story: &Story,
     entry: &LabelledLogEntry,
     lines: Range<usize>,
@@ -343,7 +343,7 @@ fn add_faults_delaying_election(
     request: &TrackedRequest,
     outlook: &ClusterOutlook<'_>,
 ) {
-    let longest_timeout = outlook.cluster.settings.election_timeout.max();
+    let longest_timeout = outlook.cluster.longest_election_timeout();
     for holder in request
         .voters_with_copy()
         .filter_map(|id| outlook.cluster.node(id))

@@ -28,7 +28,12 @@ pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: u
     let leadership_check_line = (request_line..answer_line).rfind(|&line| {
         story[line].node == Some(server) && story.line_facts(line).event == StoryEvent::RequestStep(None)
     });
-    chain.set_deciding_step(leadership_check_line.unwrap_or(answer_line));
+    if matches!(read.content, RequestContent::Read(_, ReadWay::Local)) {
+        let step_line = chain.add_command_with_effect(request_line, "skips the check with a majority");
+        chain.set_deciding_step(step_line);
+    } else {
+        chain.set_deciding_step(leadership_check_line.unwrap_or(answer_line));
+    }
 
     // Add the write that the read has missed. Even the newest leader can miss one.
     let lifelines = &story.line_facts(answer_line).lifelines;

@@ -1,5 +1,5 @@
-//! Explains a violated guarantee: the rule that was off, the step at which that mattered, and the
-//! faults that turned it into harm.
+//! Explains a violated guarantee: the rule that was off or the disk that was lost, the step at which
+//! that mattered, and the faults that turned it into harm.
 //!
 //! A broken rule does harm only in an *episode*: from the first vote of a term with two leaders,
 //! or from the write that gets lost. The chain begins with the steps of that episode and their
@@ -22,6 +22,7 @@ use raft_simulator::playground::{Command, Mark, Switch};
 
 use super::chain::CauseChain;
 use super::lost::{add_power_cuts_erasing_entry, find_commit_of_entry};
+use super::pending::find_holders_and_last_change;
 use super::requests::{add_execution_steps, find_earlier_tries};
 use super::stale;
 use crate::cluster::story::Story;
@@ -49,6 +50,7 @@ pub(super) fn add_violation_steps_and_get_verdict(
     add_votes(chain, violation, violation_line);
     add_disputed_entries(chain, violation, violation_line);
     add_unchecked_commit(chain, violation, violation_line);
+    add_lost_disks(chain, violation);
     match violation.property {
         Some(Property::ReadsSeeAcknowledged) => stale::add_stale_read_steps(chain, violation_line),
         Some(Property::ExactlyOnce | Property::RefusedHasNoEffect | Property::ClientsSeeOneLog) => {
@@ -68,8 +70,15 @@ pub(super) fn add_violation_steps_and_get_verdict(
     let is_stale_read = violation.property == Some(Property::ReadsSeeAcknowledged);
     let is_rule_off =
         violation.rule.is_some() || list_disabled_rules(chain.story, violation_line).next().is_some();
+    let is_disk_lost = chain
+        .story
+        .line_facts(violation_line)
+        .faults
+        .list_lost_disks()
+        .next()
+        .is_some();
     let mut initial_faults = BTreeSet::new();
-    if !violation.is_side_effect && (is_rule_off || is_stale_read) {
+    if !violation.is_side_effect && (is_rule_off || is_stale_read || is_disk_lost) {
         initial_faults = add_faults_of_episode(chain, violation_line);
     }
     chain.add_all_root_causes();
@@ -337,6 +346,36 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
     }
 }
 
+/// Adds the commands by which servers have lost their disks, each with what it has erased. The last one
+/// decides, unless a rule is to blame.
+fn add_lost_disks(chain: &mut CauseChain<'_>, violation: &ExplainedViolation) {
+    let story = chain.story;
+    for &line_id in &violation.lost_disks {
+        let Some(line) = chain.find_line(Some(line_id)) else {
+            continue;
+        };
+
+        let erased_entry = violation.disputed_entries.first().and_then(|position| {
+            let (append_line, entry, _) = find_append_of_entry(story, *position, line)?;
+            let (holders, _) = find_holders_and_last_change(story, entry, append_line..line);
+            holders.contains(&story[line].node?).then_some(entry)
+        });
+        let effect = match (&violation.unsafe_step, erased_entry) {
+            (Some(UnsafeStep::TwoVotes { voter, term, .. }), _) if story[line].node == Some(*voter) => {
+                format!("erases its vote in term {term}")
+            }
+            (_, Some(entry)) => format!("erases its copy of {}", entry.name),
+            (_, None) => "makes it forget what it had saved".to_owned(),
+        };
+
+        let step_line = chain.add_command_with_effect(line, &effect);
+        chain.mark_step_essential(step_line);
+        if violation.rule.is_none() {
+            chain.set_deciding_step(step_line);
+        }
+    }
+}
+
 /// Adds the step in which a follower commits a wrong entry, because it has not compared its log with
 /// that of its leader.
 fn add_unchecked_commit(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
@@ -372,15 +411,7 @@ fn add_origin_of_entry<'a>(
     end_line: usize,
 ) -> Option<(usize, &'a LabelledLogEntry)> {
     let story = chain.story;
-    let (append_line, entry, purpose) =
-        (0..end_line)
-            .rev()
-            .find_map(|line| match &story.line_facts(line).event {
-                StoryEvent::Appended { entry, purpose, .. } if entry.position == position => {
-                    Some((line, entry, *purpose))
-                }
-                _ => None,
-            })?;
+    let (append_line, entry, purpose) = find_append_of_entry(story, position, end_line)?;
 
     let is_origin = |event: &StoryEvent| match (event, purpose) {
         (
@@ -392,6 +423,22 @@ fn add_origin_of_entry<'a>(
     };
     chain.add_step(find_last_event(story, 0..append_line, is_origin).unwrap_or(append_line));
     Some((append_line, entry))
+}
+
+/// Returns the line before `end_line` at which a leader has appended an entry, with the entry and its purpose.
+fn find_append_of_entry(
+    story: &Story,
+    position: LogPosition,
+    end_line: usize,
+) -> Option<(usize, &LabelledLogEntry, AppendPurpose)> {
+    (0..end_line)
+        .rev()
+        .find_map(|line| match &story.line_facts(line).event {
+            StoryEvent::Appended { entry, purpose, .. } if entry.position == position => {
+                Some((line, entry, *purpose))
+            }
+            _ => None,
+        })
 }
 
 /// Adds the last write before a violation. If it is a retry, adds its earlier tries, too.

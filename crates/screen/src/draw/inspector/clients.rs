@@ -401,6 +401,7 @@ fn format_request_remarks(bar: &ClientBar) -> String {
             ReadWay::Log => "a read through the log",
             ReadWay::Index => "a read with ReadIndex",
             ReadWay::Lease => "a read with a lease",
+            ReadWay::Local => "a local read",
         };
         remarks.push(description.to_owned());
     }

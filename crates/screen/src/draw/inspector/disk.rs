@@ -4,9 +4,11 @@
 mod records;
 
 use std::cmp::Ordering;
+use std::path::Path;
 
 use raft_consensus::Rule;
 use raft_consensus::types::LogIndex;
+use raft_play_files::save::scalar::neutralised;
 use raft_simulator::playground::{ClusterView, Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -25,8 +27,6 @@ const SIDE_BY_SIDE_MIN_WIDTH: u16 = 150;
 const ANSWERS_WIDTH: u16 = 92;
 /// Width of the gap between the answers and the records next to them.
 const GAP_WIDTH: u16 = 2;
-/// The number of questions. Each one takes a row, together with its answer.
-const QUESTION_COUNT: u16 = 4;
 /// Minimum height of the records below the answers: the header, a few records and the sync mark.
 const MIN_RECORDS_HEIGHT: u16 = 5;
 
@@ -37,8 +37,8 @@ struct DiskTabAreas {
 }
 
 impl DiskTabAreas {
-    /// Splits the tab's area. The answers get at least `min_answer_rows` rows.
-    fn split(inner: Rect, min_answer_rows: u16) -> Self {
+    /// Splits the tab's area. Each answer takes a row, and the essential ones always get theirs.
+    fn split(inner: Rect, node: &NodeView, input: &FrameInput<'_>) -> Self {
         let mut answers = inner;
         let mut records = inner;
         if inner.width >= SIDE_BY_SIDE_MIN_WIDTH {
@@ -49,13 +49,15 @@ impl DiskTabAreas {
         }
 
         // The records go below the answers, after an empty row if there is room for one.
+        let answer_count = answer_disk_questions(node, input, CommandPrefix::Colon).len();
+        let answer_count = u16::try_from(answer_count).unwrap_or(u16::MAX);
         let available_rows = inner.height.saturating_sub(MIN_RECORDS_HEIGHT);
-        let rows_above_records = if available_rows > QUESTION_COUNT {
-            QUESTION_COUNT + 1
+        let rows_above_records = if available_rows > answer_count {
+            answer_count + 1
         } else {
-            available_rows.max(min_answer_rows)
+            available_rows.max(count_essential_answers(node, input))
         };
-        answers.height = rows_above_records.min(QUESTION_COUNT).min(inner.height);
+        answers.height = rows_above_records.min(answer_count).min(inner.height);
         records.y += rows_above_records.min(inner.height);
         records.height = inner.height.saturating_sub(rows_above_records);
         Self { answers, records }
@@ -65,14 +67,27 @@ impl DiskTabAreas {
 /// Returns questions about a server's disk with their answers, the most important first.
 pub(in crate::draw) fn answer_disk_questions(
     node: &NodeView,
-    cluster: &ClusterView,
+    input: &FrameInput<'_>,
     colon: CommandPrefix,
 ) -> Vec<(&'static str, String)> {
     let mut answers = vec![
         ("What would a power failure lose?", describe_unsynced_data(node)),
-        ("What is being written?", describe_pending_writes(node, cluster)),
+        (
+            "What is being written?",
+            describe_pending_writes(node, input.cluster),
+        ),
         ("What is on the disk?", describe_disk_contents(node)),
     ];
+
+    // A stopped server writes nothing, and the user may change its files. So they take that place.
+    if let Some(folder) = find_folder(node, input) {
+        let answer = ("Where are its files?", neutralised(&folder.display().to_string()));
+        if node.condition == Condition::Down {
+            answers[1] = answer;
+        } else {
+            answers.push(answer);
+        }
+    }
 
     // A small pane shows only the first answers, so a fault moves up to second place.
     let health_index = if has_disk_fault(node) { 1 } else { answers.len() };
@@ -83,11 +98,17 @@ pub(in crate::draw) fn answer_disk_questions(
     answers
 }
 
+/// Returns the folder with a server's real files, if it has any.
+fn find_folder<'a>(node: &NodeView, input: &FrameInput<'a>) -> Option<&'a Path> {
+    let records = input.disk.filter(|records| records.node == node.id)?;
+    records.folder.as_deref()
+}
+
 /// Draws the answers, and the records next to them or below.
 pub fn draw(input: &FrameInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let areas = DiskTabAreas::split(inner, count_essential_answers(node));
+    let areas = DiskTabAreas::split(inner, node, input);
 
-    let answers = answer_disk_questions(node, input.cluster, CommandPrefix::Colon);
+    let answers = answer_disk_questions(node, input, CommandPrefix::Colon);
     for (row, (question, answer)) in (0..areas.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, areas.answers, row);
         pen.skip(1).write(question, theme.accent);
@@ -106,7 +127,7 @@ pub fn draw(input: &FrameInput<'_>, node: &NodeView, theme: &Theme, inner: Rect,
 pub fn visible_write_range(input: &FrameInput<'_>, inner: Rect) -> Option<(u64, u64)> {
     let disk_records = input.disk?;
     let node = input.cluster.node(disk_records.node)?;
-    let areas = DiskTabAreas::split(inner, count_essential_answers(node));
+    let areas = DiskTabAreas::split(inner, node, input);
     records::visible_write_range(disk_records, input.view.disk_scroll, areas.records)
 }
 
@@ -115,10 +136,11 @@ fn has_disk_fault(node: &NodeView) -> bool {
     node.disk.syncs_fail || node.disk.room.is_some() || node.failure.is_some()
 }
 
-/// Returns the number of answers that must be visible: what a power failure would lose, and the
-/// disk's fault if it has one.
-fn count_essential_answers(node: &NodeView) -> u16 {
-    if has_disk_fault(node) { 2 } else { 1 }
+/// Returns the number of answers that must be visible: what a power failure would lose, the disk's
+/// fault if it has one, and the folder of a stopped server.
+fn count_essential_answers(node: &NodeView, input: &FrameInput<'_>) -> u16 {
+    let has_editable_files = node.condition == Condition::Down && find_folder(node, input).is_some();
+    1 + u16::from(has_disk_fault(node)) + u16::from(has_editable_files)
 }
 
 /// Returns e.g. `entries 4 to 5: not synced yet (128 bytes written)`.

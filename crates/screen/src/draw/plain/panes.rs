@@ -101,7 +101,7 @@ fn format_log_rows(server: &NodeView, input: &FrameInput<'_>) -> Vec<Vec<String>
 /// Prints the questions and answers about a server's disk.
 fn print_disk_tab(server: &NodeView, input: &FrameInput<'_>, out: &mut PlainPrintout) {
     out.push_text(&format!("Disk of {}", input.story.names().of(server.id)));
-    let answers = disk::answer_disk_questions(server, input.cluster, CommandPrefix::Nothing).into_iter();
+    let answers = disk::answer_disk_questions(server, input, CommandPrefix::Nothing).into_iter();
     out.push_table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
 }
 

@@ -9,6 +9,7 @@ use raft_simulator::playground::{NodeView, Place, World};
 use super::{GAP, PlainPrintout};
 use crate::cluster::story::Story;
 use crate::describe::content;
+use crate::describe::faults::describe_suspended_checks;
 use crate::describe::server::ServerStatus;
 use crate::draw::logs::fold::{ImportantIndices, IndexSpan};
 use crate::draw::text::{fit, width};
@@ -233,4 +234,7 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
 
     let violated_properties = cluster.broken.iter().map(ToString::to_string);
     print_list("Violated", violated_properties.collect(), ", ");
+
+    let suspended_checks = describe_suspended_checks(cluster, names);
+    print_list("Suspended checks", suspended_checks.into_iter().collect(), "");
 }

@@ -13,7 +13,7 @@ use serde::Serialize;
 
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::election::{self, CandidateVote};
-use crate::describe::faults::FaultLabel;
+use crate::describe::faults::{FaultLabel, describe_suspended_checks};
 use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, ServerStatus};
 use crate::describe::verdict::HiddenFactRemark;
@@ -47,6 +47,9 @@ pub(super) struct PageClusterDiagram {
     has_commits: bool,
     /// False if a guarantee has been violated in this run.
     is_safe: bool,
+    /// The checks that a lost disk has suspended, with the reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    suspended_checks: Option<String>,
     /// The server that the user has selected. Following the leader does not count.
     inspected: Option<NodeId>,
     /// The annotations of the decision at which time is stopped, if any.
@@ -200,6 +203,7 @@ impl PageClusterDiagram {
             has_logs: shown.logs,
             has_commits: shown.commits,
             is_safe: cluster.broken.is_empty(),
+            suspended_checks: describe_suspended_checks(cluster, input.story.names()),
             inspected: input.explicitly_selected_server().map(|node| node.id),
             deciding: input.decision_annotations(),
             shows_client: shown.idle_client || !input.view.requests.is_empty(),

@@ -9,7 +9,7 @@ mod table;
 mod time;
 
 use raft_play_files::language;
-use raft_play_files::language::{ClusterCommandSpec, CommandLookupEntry};
+use raft_play_files::language::{ClusterCommandSpec, CommandLookupEntry, WIPE};
 use raft_simulator::playground::{Command, Condition, MachineVtable};
 
 pub(super) use self::complete::STORY_SUFFIX;
@@ -232,7 +232,7 @@ impl PaletteCommand {
                 name: self.name,
                 aliases: self.aliases,
                 takes_text: self.takes_free_text(),
-                allows_abbreviation: ![NOTE, STATUS].contains(&self.name),
+                allows_abbreviation: ![NOTE, STATUS, WIPE].contains(&self.name),
             },
         }
     }

@@ -81,6 +81,7 @@ impl<S: Store> SimulatedFiles<S> {
         name: &str,
     ) -> OpenClusterResult<M> {
         let labels = run.labels().cloned();
+        let edit_warning = run.warn_about_edits();
         let pose = if run.past.is_some() {
             Some(run.pose.clone())
         } else {
@@ -100,6 +101,8 @@ impl<S: Store> SimulatedFiles<S> {
             opened.world.set_labels(labels);
             opened
         };
+
+        opened.world.add_complaints(edit_warning);
 
         // Attach the past, so that the screen can recover it.
         opened.world.replace_past(run.past);

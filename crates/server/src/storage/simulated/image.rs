@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
+
 use super::file::SimulatedFile;
 use super::pages::Pages;
 use super::{DirectoryOp, FileNumber, LONGEST_FILE, OpNumber, SimulatedDisk, UnsyncedOp, name};
@@ -28,6 +30,15 @@ pub struct DiskImage {
     /// True if new syncs fail. See [`SimulatedDisk::syncs_fail`].
     pub syncs_fail: bool,
 }
+
+/// The bytes of a file. Clones share them, and a text format gets them in Base64.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(
+    feature = "simulation",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(transparent)
+)]
+pub struct FileContent(#[cfg_attr(feature = "simulation", serde(with = "super::base64"))] pub Bytes);
 
 /// One file of a [`DiskImage`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

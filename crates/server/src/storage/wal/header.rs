@@ -22,7 +22,7 @@ use super::outline::WalStateSummary;
 use super::record::{ALIGNMENT, ChecksumSeed};
 use super::segment::SegmentNumber;
 
-const MAGIC: [u8; 8] = *b"raftwal\n";
+pub(super) const MAGIC: [u8; 8] = *b"raftwal\n";
 
 /// Version of the format.
 pub(super) const VERSION: u32 = 2;

@@ -9,7 +9,7 @@ use raft_consensus::types::{Entry, LogIndex, LogPosition};
 
 use super::error::{Damage, OpenError};
 use super::record::{self, ChecksumSeed, WalChange};
-use super::scan::{list_last_contiguous_segments, read_batch, read_segment_file};
+use super::scan::{WalBatchReadError, list_last_contiguous_segments, read_batch, read_segment_file};
 use super::segment::SegmentNumber;
 use super::{Identity, TornTail, Wal};
 use crate::storage::wal::header::SegmentHeader;
@@ -36,6 +36,8 @@ pub struct ListedBatch {
     pub bytes: u64,
     /// The mark: the offset up to which the segment was synced when the batch was written.
     pub mark: u64,
+    /// Checksum of the header.
+    pub checksum: u32,
     /// The records in order.
     pub records: Vec<ListedRecord>,
 }
@@ -50,6 +52,10 @@ impl ListedBatch {
 /// A record of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedRecord {
+    /// Offset in the segment, in bytes.
+    pub offset: u64,
+    /// Checksum of the record.
+    pub checksum: u32,
     /// Length in bytes.
     pub bytes: u64,
     /// Content of the record.
@@ -139,7 +145,7 @@ fn list_newest_batches_in_segment(
         ..Listing::default()
     };
     for offset in &offsets[skipped_count..] {
-        let Some(batch) = list_batch(seed, bytes, *offset, number) else {
+        let Ok(batch) = list_batch(seed, bytes, *offset, number) else {
             // Everything after a damaged batch is ignored.
             end = *offset;
             break;
@@ -149,7 +155,10 @@ fn list_newest_batches_in_segment(
 
     // What follows the last readable batch is a torn tail, unless it is only preallocated zeros.
     let is_preallocated = bytes[end..].iter().all(|byte| *byte == 0);
-    let damage = record::read(seed, bytes, end).err().unwrap_or(Damage::Incomplete);
+    let damage = match read_batch(seed, bytes, end) {
+        Err(WalBatchReadError::Damage(_, damage)) => damage,
+        Ok(_) | Err(WalBatchReadError::Inconsistency(..)) => Damage::Incomplete,
+    };
     listing.torn = (!is_preallocated).then(|| torn_tail(end, damage));
     listing
 }
@@ -171,34 +180,32 @@ fn batch_offsets(seed: ChecksumSeed, bytes: &[u8], start: usize) -> (Vec<usize>,
     (offsets, offset)
 }
 
-/// Lists the batch at `offset`. Returns `None` if it can't be read.
-fn list_batch(
+/// Lists the batch at `offset`.
+pub(super) fn list_batch(
     seed: ChecksumSeed,
     bytes: &[u8],
     offset: usize,
     segment: SegmentNumber,
-) -> Option<ListedBatch> {
-    let batch = read_batch(seed, bytes, offset).ok()?;
+) -> Result<ListedBatch, WalBatchReadError> {
+    let batch = read_batch(seed, bytes, offset)?;
 
     // Each record ends where the next one starts, and the last one ends with the batch.
-    let starts: Vec<usize> = batch.changes.iter().map(|(start, _)| *start).collect();
-    let ends = starts.iter().skip(1).copied().chain([batch.end]);
-    let lengths: Vec<u64> = starts
-        .iter()
-        .zip(ends)
-        .map(|(start, end)| (end - start) as u64)
-        .collect();
+    let later_starts = batch.changes.iter().skip(1).map(|(start, _)| *start);
+    let ends: Vec<usize> = later_starts.chain([batch.end]).collect();
 
-    let records = batch.changes.into_iter().zip(lengths);
-    let records = records.map(|((_, change), bytes)| ListedRecord {
-        bytes,
+    let records = batch.changes.into_iter().zip(ends);
+    let records = records.map(|((start, change), end)| ListedRecord {
+        offset: start as u64,
+        checksum: record::stored_checksum(bytes, start),
+        bytes: (end - start) as u64,
         says: Says::from_change(change),
     });
-    Some(ListedBatch {
+    Ok(ListedBatch {
         segment,
         offset: offset as u64,
         bytes: (batch.end - offset) as u64,
         mark: batch.synced as u64,
+        checksum: record::stored_checksum(bytes, offset),
         records: records.collect(),
     })
 }

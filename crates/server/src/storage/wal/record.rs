@@ -113,6 +113,11 @@ pub(super) fn read(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Result<
     read_first_record(seed, segment.get(offset..).unwrap_or_default(), offset)
 }
 
+/// Returns the checksum of the record at this offset, which must have been read.
+pub(super) fn stored_checksum(segment: &[u8], offset: usize) -> u32 {
+    u32_at(segment, offset + CHECKSUM_OFFSET)
+}
+
 /// Reads the first record of `rest`, which begins at this offset of its segment.
 fn read_first_record(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
     if rest.iter().take(RECORD_HEADER_BYTES).all(|byte| *byte == 0) {

@@ -34,7 +34,7 @@ use super::error::{OpenError, SnapshotDamage, WalError};
 use super::integers::{u32_at, u64_at};
 use super::payload::{decode_exact, read_configuration, write_configuration};
 
-const MAGIC: [u8; 8] = *b"raftsnap";
+pub(super) const MAGIC: [u8; 8] = *b"raftsnap";
 
 /// Version of the format.
 const VERSION: u32 = 1;

@@ -1,4 +1,4 @@
-//! Finds the disabled rule behind a violation, and the step that the rule would have prevented.
+//! Finds the disabled rule or the lost disk behind a violation, and the step that it has made possible.
 
 use std::collections::BTreeMap;
 
@@ -319,6 +319,9 @@ impl UnsafeStepTracker {
             self.find_rule_to_blame(property, &list_disabled_rules(context.faults))
         };
 
+        let lost_disks = find_lost_disks_to_blame(context, property);
+        let lost_disk_line = lost_disks.last().copied();
+
         // An external program can take an unsafe step, too. But then no rule links that step to a
         // later violation.
         let is_step_related = blamed_rule.is_some() || property == Some(Property::ElectionSafety);
@@ -362,6 +365,7 @@ impl UnsafeStepTracker {
             title,
             detail,
             rule: blamed_rule.map(|blamed| context.memory.find_broken_part_of_rule(blamed.rule)),
+            lost_disks,
             disputed_entries,
             unsafe_step: related_step.map(|related| related.step),
             line: step_line,
@@ -373,7 +377,9 @@ impl UnsafeStepTracker {
         // The ID of a side effect would name the event after it.
         let is_step_an_event = !matches!(violation.unsafe_step, Some(UnsafeStep::Other(_)));
         let event_line = if is_step_an_event { step_line } else { None };
-        let lines = [rule_off_line, event_line].into_iter().chain(win_lines);
+        let lines = [rule_off_line, lost_disk_line, event_line]
+            .into_iter()
+            .chain(win_lines);
         StoryLineCause::from_lines(lines).with_reason(EventReason::Violation(violation))
     }
 
@@ -402,6 +408,26 @@ impl UnsafeStepTracker {
         let (line, quoted_rule) = self.latest_quote?;
         (quoted_rule == rule).then_some(line)
     }
+}
+
+/// Returns the lines at which the disks behind a violation were lost, oldest first.
+fn find_lost_disks_to_blame(context: CauseContext<'_>, property: Option<Property>) -> Vec<StoryLineId> {
+    let latest_win = context.memory.elections.wins().next_back();
+    let is_to_blame = |server: &NodeId| match property {
+        // A wrong leader needs the vote of a server that has forgotten something.
+        Some(Property::ElectionSafety | Property::LeaderCompleteness) => {
+            latest_win.is_none_or(|win| win.counted_voters().contains(server))
+        }
+        // The steps of a stale read show whether a lost disk matters.
+        Some(Property::ReadsSeeAcknowledged) => false,
+        _ => true,
+    };
+
+    let lost_disks = context.faults.list_lost_disks();
+    lost_disks
+        .filter(|(server, _)| is_to_blame(server))
+        .filter_map(|(_, line)| line)
+        .collect()
 }
 
 /// Returns the rules that are off, then those that were off earlier, each group latest first.

@@ -298,6 +298,18 @@ impl NarratorNodeMemory {
         }
     }
 
+    /// Forgets what the server knew. The entries of a disk with files are corrected at its start.
+    pub(super) fn on_disk_replaced(&mut self, is_empty: bool) {
+        self.is_down = true;
+        self.members = None;
+        if is_empty {
+            *self = Self {
+                is_down: true,
+                ..Self::default()
+            };
+        }
+    }
+
     fn set_members(&mut self, own_id: NodeId, members: &Arc<Configuration>) {
         self.is_non_voter = !members.is_voter(own_id);
         self.members = configuration_if_known(Arc::clone(members));
@@ -417,6 +429,11 @@ impl NarratorNodeMemory {
             Event::MatchAdvanced { follower, matched } => {
                 if let RoleDetails::Leader { match_indices, .. } = &mut self.role {
                     match_indices.insert(*follower, *matched);
+                }
+            }
+            Event::DataLost { follower, .. } => {
+                if let RoleDetails::Leader { match_indices, .. } = &mut self.role {
+                    match_indices.remove(follower);
                 }
             }
             Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } => {

@@ -55,6 +55,9 @@ pub(crate) fn describe_command(
         Command::CutPower(node) => describe_power_cut(memory, name(node)),
         Command::Tear(node) => describe_power_cut_mid_write(memory, name(node)),
         Command::Restart(node) => describe_restart_command(name(node)),
+        Command::ReplaceDisk { node, files } => {
+            describe_disk_replacement(memory, name(node), files.is_empty())
+        }
         Command::Freeze(node) => {
             describe_freeze_or_thaw(name(node), "freeze", "it keeps its memory, but does nothing")
         }
@@ -106,6 +109,9 @@ pub(crate) fn describe_command(
 
         // Settings and rules
         Command::ElectionTimeout { min_ms, max_ms } => describe_election_timeout_setting(*min_ms, *max_ms),
+        Command::ServerTimeout { node, min_ms, max_ms } => {
+            describe_server_timeout_setting(name(node), *min_ms, *max_ms)
+        }
         Command::Heartbeat { every_ms } => describe_heartbeat_setting(*every_ms),
         Command::Batch { entries } => describe_batch_limit(*entries),
         Command::UncommittedLimit { bytes } => describe_uncommitted_limit(*bytes),
@@ -151,6 +157,19 @@ fn describe_election_timeout_setting(min_ms: u64, max_ms: u64) -> LineDraft {
              time between failures",
             "§5.6",
         )
+}
+
+/// Returns e.g. the line `you set S2's timeouts: 100–120 ms`.
+fn describe_server_timeout_setting(node: ServerName<'_>, min_ms: u64, max_ms: u64) -> LineDraft {
+    let text = if min_ms == max_ms {
+        format!("you set {node}'s timeout: {min_ms} ms")
+    } else {
+        format!("you set {node}'s timeouts: {min_ms}–{max_ms} ms")
+    };
+    LineDraft::new_user_action(Some(node), text).with_reason(
+        "The server that times out first usually wins the election, if its log is up-to-date",
+        "§5.2",
+    )
 }
 
 /// Returns e.g. the line `you set heartbeats: every 50 ms`.
@@ -414,6 +433,10 @@ fn read_method_phrase_and_explanation(way: ReadWay) -> (&'static str, &'static s
             "by lease",
             "A read by lease relies on followers that ignore other candidates",
         ),
+        ReadWay::Local => (
+            "locally: the server asks no other",
+            "A local read uses only the entries that this server has applied, so it can be stale",
+        ),
     }
 }
 
@@ -611,6 +634,24 @@ fn describe_disk_fault(node: ServerName<'_>, fault: DiskFault) -> LineDraft {
 fn format_durable_state(memory: &NarratorMemory, node: ServerName<'_>) -> String {
     let state = memory.node(node.id);
     format!("{node}: term {}, synced up to {}", state.term, state.durable)
+}
+
+/// Returns the line `you wipe S2's disk`, or `you change S2's files` if the new disk is not empty.
+fn describe_disk_replacement(memory: &NarratorMemory, node: ServerName<'_>, is_empty: bool) -> LineDraft {
+    let text = if is_empty {
+        format!("you wipe {node}'s disk")
+    } else {
+        format!("you change {node}'s files")
+    };
+
+    LineDraft::new_user_action(Some(node), text)
+        .with_timeline_mark(Mark::Crash)
+        .with_reason(
+            "Raft assumes that a disk keeps its data. A server that forgets can vote twice, or elect a \
+             leader that lacks a committed entry",
+            "thesis §3.8",
+        )
+        .with_fact(format_durable_state(memory, node))
 }
 
 /// Returns e.g. the line `you restart S2`.

@@ -505,7 +505,9 @@ pub(crate) fn describe_election_won(
             .with_counterfactual("With only one of the two majorities, it would still be waiting.");
     }
 
-    let note_on_rivals = if memory.rules() == RuleSet::sound() {
+    let note_on_rivals = if memory.is_any_disk_lost() {
+        format!(" A disk was lost, so its server may vote twice, and another one may win term {term}, too.")
+    } else if memory.rules() == RuleSet::sound() {
         format!(
             " No other server can win term {term}: any two majorities share a server, and \
             it votes only once."

@@ -1,5 +1,6 @@
 //! Texts for starts, stops, lost messages and violations.
 
+use raft_consensus::Rule;
 use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, Term,
 };
@@ -19,6 +20,7 @@ use crate::playground::{Loss, RecordedPrint, Stop};
 ///
 /// `torn_bytes` is the size of an incomplete write that the server removed from its log.
 pub(crate) fn describe_server_start(
+    memory: &NarratorMemory,
     server: ServerName<'_>,
     term: Term,
     last_entry: LogPosition,
@@ -26,7 +28,9 @@ pub(crate) fn describe_server_start(
     torn_bytes: u64,
 ) -> LineDraft {
     let is_new = term == Term::default() && last_entry == LogPosition::GENESIS && torn_bytes == 0;
-    let draft = if is_new {
+    let draft = if is_new && memory.has_lost_disk(server.id) {
+        LineDraft::new_milestone(server, format!("{server} restarts with an empty disk"))
+    } else if is_new {
         LineDraft::new_routine(server, format!("{server} starts with an empty disk"))
     } else {
         // The log file of another implementation can omit the entries.
@@ -293,7 +297,12 @@ pub(crate) fn describe_program_output(node: ServerName<'_>, text: &str) -> LineD
 }
 
 /// Describes a violated guarantee: `Violated: `, followed by the property's title.
-pub(crate) fn describe_violation(wording: Wording<'_>, property_name: &str, detail: &str) -> LineDraft {
+pub(crate) fn describe_violation(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    property_name: &str,
+    detail: &str,
+) -> LineDraft {
     let property = Property::of_name(property_name);
     let title = match property {
         Some(property) => property.title().to_owned(),
@@ -306,7 +315,7 @@ pub(crate) fn describe_violation(wording: Wording<'_>, property_name: &str, deta
     }
 
     // The check counts one vote per voter and term, but the leader has counted all that it got.
-    if property == Some(Property::ElectedByMajority) {
+    if property == Some(Property::ElectedByMajority) && memory.keeps_rule(Rule::Majority) {
         detail.push_str(", not counting second votes");
     }
 

@@ -1,7 +1,7 @@
 //! Texts for forwarded client requests (thesis §6.2).
 
 use raft_consensus::types::{
-    ClientRequest, LogIndex, LogPosition, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
+    ClientRequest, LogIndex, LogPosition, MembershipChange, ProposalOutcome, ProposalRefusal,
 };
 
 use super::format_servers_or_count;
@@ -38,7 +38,7 @@ fn format_client_request(wording: Wording<'_>, request: &ClientRequest) -> Strin
             let payload = request.payload();
             payload.map_or_else(String::new, |payload| wording.describe_payload(&payload))
         }
-        ClientRequest::Read(ReadWay::Log | ReadWay::Index | ReadWay::Lease) => "a read".to_owned(),
+        ClientRequest::Read(_) => "a read".to_owned(),
         ClientRequest::Reconfigure(MembershipChange::Join(_)) => "a request to join".to_owned(),
         ClientRequest::Reconfigure(
             MembershipChange::Promote(id)

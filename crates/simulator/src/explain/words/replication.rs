@@ -393,6 +393,10 @@ pub(crate) fn describe_follower_data_loss(
     rejected_index: LogIndex,
 ) -> LineDraft {
     let reason = match memory.find_rule_behind_data_loss() {
+        _ if memory.has_lost_disk(follower.id) => format!(
+            "Raft assumes that a disk keeps its data. {leader} can only send the entries again, and \
+             until then {follower} would vote for a candidate without them"
+        ),
         Some(rule) => format!("A follower must never lose acknowledged entries, but {rule} is off"),
         None => {
             "A follower acknowledges entries after they are on disk, so it must never lose them".to_owned()

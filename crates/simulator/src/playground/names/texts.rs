@@ -40,6 +40,7 @@ impl ServerNames {
             }
             // The text comes from outside.
             CommandError::Observed(text) => text.clone(),
+            CommandError::Files { .. } => error.to_string(),
             _ => self.replace_usual_names(&error.to_string()),
         }
     }

@@ -1,12 +1,13 @@
 //! Passes the events of a world to the checks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
 use raft_consensus::durable::{Metadata, Write};
 use raft_consensus::types::{
-    Configuration, Entries, Envelope, LogIndex, NodeId, Payload, ProposalId, Snapshot, Term, WriteSequence,
+    Configuration, Entries, Envelope, LogIndex, LogPosition, NodeId, Payload, ProposalId, Snapshot, Term,
+    WriteSequence,
 };
 use raft_consensus::{Event, Log, Persistent, RoleName, State};
 use raft_server::machine::{Execution, Inspect, StateMachine};
@@ -18,6 +19,7 @@ use super::image::ImagePendingEffects;
 use super::reference_machine::AnswerComparison;
 use super::replica::SnapshotReplayChecker;
 use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
+use crate::explain::cause::describe_harm;
 
 /// The checks, with the violations that they found.
 #[derive(Clone)]
@@ -255,6 +257,20 @@ impl SafetyChecks {
         &self.wrong_steps
     }
 
+    /// Records that a node got another disk when `last_commit` was the last committed entry.
+    ///
+    /// From now on, only violations that a client can notice are reported. The other checks assume that
+    /// disks keep their data. They would report every harmless wipe, and hide a later loss.
+    pub(super) fn on_disk_replaced(&mut self, node: NodeId, last_commit: LogPosition) {
+        self.select_properties(|property| describe_harm(property).is_some());
+        self.checker.record_replaced_disk(node, last_commit);
+    }
+
+    /// Returns the nodes whose disks were replaced, each with the last committed entry at that time.
+    pub(super) fn replaced_disks(&self) -> &BTreeMap<NodeId, LogPosition> {
+        self.checker.replaced_disks()
+    }
+
     pub(super) fn on_stopped(&mut self, node: NodeId) {
         self.check_fact(&Fact::Stopped { node });
     }
@@ -368,6 +384,16 @@ impl SafetyChecks {
 
     pub(super) fn on_read_sent(&mut self, read: ProposalId) {
         self.check_fact(&Fact::ReadBegan { read });
+    }
+
+    /// Returns the highest index that a client knows to be committed.
+    pub(super) fn acknowledged(&self) -> LogIndex {
+        self.checker.acknowledged()
+    }
+
+    /// Lets a pending read be answered from any state.
+    pub(super) fn exempt_read(&mut self, read: ProposalId) {
+        self.checker.exempt_read(read);
     }
 
     /// Records an answer to a client. All later reads must see the acknowledged command.

@@ -125,6 +125,7 @@ impl<M: Inspect + Default> World<M> {
             Command::CutPower(id) => self.cut_power(id, PowerLossEffect::LosingEverything),
             Command::Tear(id) => self.cut_power(id, PowerLossEffect::Torn),
             Command::Restart(id) => self.restart(id),
+            Command::ReplaceDisk { node, files } => self.replace_disk(node, &files),
             Command::Freeze(id) => self.server(id).condition = Condition::Frozen,
             Command::Thaw(id) => self.thaw(id),
             Command::FireTimer(id) => self.fire_timer_now(id),
@@ -160,6 +161,11 @@ impl<M: Inspect + Default> World<M> {
                 });
             }
             Command::ElectionTimeout { min_ms, max_ms } => self.set_election_timeout(min_ms, max_ms),
+            Command::ServerTimeout { node, min_ms, max_ms } => {
+                self.change_timing_and_restart_new_timers(|world| {
+                    world.server(node).election_timeout = Some(Span::of_millis(min_ms, max_ms));
+                });
+            }
             Command::Heartbeat { every_ms } => {
                 self.change_timing_and_restart_new_timers(|world| {
                     world.settings.heartbeat = milliseconds(every_ms);
@@ -242,7 +248,12 @@ impl<M: Inspect + Default> World<M> {
     fn set_election_timeout(&mut self, min_ms: u64, max_ms: u64) {
         let span = Span::new(milliseconds(min_ms), milliseconds(max_ms));
         let span = span.expect("`check` validated the range");
-        self.change_timing_and_restart_new_timers(|world| world.settings.election_timeout = span);
+        self.change_timing_and_restart_new_timers(|world| {
+            world.settings.election_timeout = span;
+            for server in world.nodes.values_mut() {
+                server.election_timeout = None;
+            }
+        });
         self.send_settings_to_nodes();
     }
 

@@ -181,6 +181,15 @@ impl<M: Inspect + Default> World<M> {
         proposal: ProposalId,
         answer: ClientAnswer,
     ) {
+        // A follower often lags by entries that don't concern its read. That is no violation.
+        let acknowledged = self.checks.acknowledged();
+        if self
+            .reference_machine
+            .is_current_local_read(node, proposal, &answer, acknowledged)
+        {
+            self.checks.exempt_read(proposal);
+        }
+
         self.checks.on_answer(node, proposal, &answer);
         let comparison = self
             .reference_machine

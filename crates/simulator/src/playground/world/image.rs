@@ -15,8 +15,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_consensus::Persistent;
 use raft_consensus::types::{
-    ClusterId, Configuration, Envelope, Incarnation, JoinToken, LocalTime, LogIndex, NodeId, ProposalId,
-    Term, VirtualTime, WriteSequence,
+    ClusterId, Configuration, Envelope, Incarnation, JoinToken, LocalTime, LogIndex, LogPosition, NodeId,
+    ProposalId, Term, VirtualTime, WriteSequence,
 };
 use raft_server::machine::Inspect;
 use raft_server::node;
@@ -33,7 +33,7 @@ use super::super::load::Load;
 use super::super::network::{Link, LinkId};
 use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::Timer;
-use super::super::settings::{DiskSettings, Settings};
+use super::super::settings::{DiskSettings, Settings, Span};
 use super::load::client_pause;
 use super::routes::{build_initial_routes, gossip_pause};
 use super::start::{NODES_MAX, WorldError, node_settings};
@@ -140,6 +140,11 @@ pub struct NodeImage {
     pub disk: DiskImage,
     /// Settings of its disk. `None` means the settings of the world.
     pub disk_settings: Option<DiskSettings>,
+    /// The last committed entry at the time when its disk was last replaced. `None` if it has its
+    /// first disk.
+    pub disk_replaced_after: Option<LogPosition>,
+    /// Range of its election timeouts. `None` means that of the world.
+    pub election_timeout: Option<Span>,
     /// Number of syncs started so far.
     pub syncs_begun: u64,
     /// Time at which the last sync completes.
@@ -289,7 +294,15 @@ impl WorldImage {
     /// Returns the duration of a timer that a node starts in this term. Used for saves without
     /// timers.
     pub fn timer_duration(&self, timer: Timer, id: NodeId, term: Term) -> Duration {
-        timer_duration(RandomSource::new(self.seed), &self.settings, timer, (id, term, 0))
+        let node = self.nodes.iter().find(|node| node.id == id);
+        let own_timeout = node.and_then(|node| node.election_timeout);
+        timer_duration(
+            RandomSource::new(self.seed),
+            &self.settings,
+            own_timeout,
+            timer,
+            (id, term, 0),
+        )
     }
 
     /// Returns routes to all nodes of this world. Used for saves without routes.
@@ -318,13 +331,15 @@ impl WorldImage {
 pub(super) fn timer_duration(
     random: RandomSource,
     settings: &Settings,
+    own_timeout: Option<Span>,
     timer: Timer,
     (id, term, attempt): (NodeId, Term, u64),
 ) -> Duration {
     match timer {
         Timer::Election => {
             let key = [id.number(), term.number(), attempt];
-            random.duration(RandomPurpose::ElectionTimeout, &key, settings.election_timeout)
+            let range = own_timeout.unwrap_or(settings.election_timeout);
+            random.duration(RandomPurpose::ElectionTimeout, &key, range)
         }
         Timer::Heartbeat => settings.heartbeat,
     }
@@ -426,6 +441,8 @@ impl<M: Inspect + Default> World<M> {
             gossips: server.gossip_rounds,
             disk,
             disk_settings: server.disk_settings,
+            disk_replaced_after: self.checks.replaced_disks().get(&id).copied(),
+            election_timeout: server.election_timeout,
             syncs_begun: server.syncs_begun,
             last_sync_due: server.last_sync_due,
             process: dump.map(|dump| process_image(server, dump)),

@@ -376,6 +376,8 @@ impl<M: Inspect + Default> World<M> {
             | Command::Transfer(_)
             | Command::Via { .. } => "the servers of a cluster with programs stay the same",
             Command::Reroute(Switch::On) => "programs don't forward client requests",
+            Command::ReplaceDisk { .. } => "the servers of a cluster with programs keep their disks",
+            Command::ServerTimeout { .. } => "the servers of a cluster with programs share their timeouts",
             Command::Lease(Switch::On) => "programs don't know leases",
             Command::Snapshot(_) | Command::Compact { .. } if self.host.lacks_snapshots() => {
                 "a program does not support snapshots. See \"Snapshots\" in docs/PROTOCOL.md"

@@ -11,7 +11,7 @@
 
 mod changes;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{BuildHasher, Hash, Hasher};
 
 use bytes::Bytes;
@@ -60,6 +60,8 @@ pub(super) struct ReferenceMachine<M> {
     change_replays: BTreeMap<NodeId, StateChangeReplay<M>>,
     /// Pending reads.
     pending_reads: BTreeMap<ProposalId, Bytes>,
+    /// The local reads among them.
+    local_reads: BTreeSet<ProposalId>,
     /// Gets the same commands as `latest`. It is dropped at its first finding.
     examiner: Option<Box<StateMachineExaminer<M>>>,
     /// The checks of all examiners so far.
@@ -155,6 +157,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             lagging_replays: BTreeMap::new(),
             change_replays: BTreeMap::new(),
             pending_reads: BTreeMap::new(),
+            local_reads: BTreeSet::new(),
             examiner: StateMachineExaminer::new_if_opted_in().map(Box::new),
             examined: StateMachineCheckCounts::default(),
             has_broken_invariant: false,
@@ -370,6 +373,35 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         if !self.is_off {
             self.pending_reads.insert(read, query);
         }
+    }
+
+    /// Marks a recorded read as a local one.
+    pub(super) fn mark_read_as_local(&mut self, read: ProposalId) {
+        self.local_reads.insert(read);
+    }
+
+    /// True if `answer` is that of a local read, and a state from the index `acknowledged` on gives the
+    /// same. Its client then can't tell that the node lags behind.
+    pub(super) fn is_current_local_read(
+        &mut self,
+        node: NodeId,
+        proposal: ProposalId,
+        answer: &ClientAnswer,
+        acknowledged: LogIndex,
+    ) -> bool {
+        let is_local = self.local_reads.remove(&proposal);
+        let (true, ClientAnswer::Read { answer, .. }) = (is_local, answer) else {
+            return false;
+        };
+        let Some(query) = self.pending_reads.get(&proposal).cloned() else {
+            return false;
+        };
+
+        let first = acknowledged.max(self.base.index).number();
+        (first..=self.latest.applied.number()).any(|index| {
+            let replay = self.replay_node_to_index(node, LogIndex::new(index));
+            replay.is_some_and(|replay| replay.machine.machine().query(&query) == *answer)
+        })
     }
 
     /// Compares the answer to a read with the replay. Returns `None` for other answers, and if the

@@ -5,13 +5,24 @@ use std::collections::BTreeMap;
 use raft_consensus::types::NodeId;
 use raft_server::storage;
 use raft_server::storage::real::RealDisk;
-use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::simulated::{FileContent, SimulatedDisk};
 use raft_server::storage::wal::{Identity, is_log_lost};
 
 use super::super::data_dir::{ClusterFoundingInfo, DataDir, DataDirError};
 use super::super::mirror::{DiskFileMirror, read_log_files};
 use super::super::network::CLUSTER;
 use super::start::WorldError;
+
+/// The empty files of [`create_unreadable_disk`]. A gap between two segments is never mistaken for a torn write.
+const UNREADABLE_FILES: [&str; 2] = ["wal-0000000001.log", "wal-0000000003.log"];
+
+/// Returns the identity that a node's files carry.
+pub(super) const fn identity_of(node: NodeId) -> Identity {
+    Identity {
+        cluster: CLUSTER,
+        node,
+    }
+}
 
 /// Returns a node's disk and its mirror. The disk is empty only if the cluster is being founded.
 pub(super) fn load_disk_and_mirror(
@@ -34,15 +45,11 @@ pub(super) fn load_disk_and_mirror(
         return Err(missing_log_error().into());
     }
     let real_disk = open_folder(data_dir, id)?;
-    let identity = Identity {
-        cluster: CLUSTER,
-        node: id,
-    };
-    if !founding.is_founding && is_log_lost(&real_disk, identity).map_err(to_error)? {
+    if !founding.is_founding && is_log_lost(&real_disk, identity_of(id)).map_err(to_error)? {
         return Err(missing_log_error().into());
     }
 
-    let contents = read_log_files(&real_disk).map_err(to_error)?;
+    let contents = read_log_files(&path).map_err(to_error)?;
     let mirror = DiskFileMirror::begin(real_disk, &contents).map_err(to_error)?;
     let mut disk = SimulatedDisk::from_contents(contents).map_err(to_error)?;
     disk.enable_journal();
@@ -65,8 +72,8 @@ pub(super) fn describe_unusable_files(error: &WorldError) -> Option<String> {
         _ => return None,
     };
     Some(format!(
-        "{problem}; put its files back and start the program again, \
-         or replace it with `remove`, `join` and `promote`"
+        "{problem}; put its files back and `restart` it, or replace it with `remove`, `join` and `promote`. \
+         After `wipe`, it starts empty"
     ))
 }
 
@@ -75,9 +82,21 @@ pub(super) fn describe_unusable_files(error: &WorldError) -> Option<String> {
 /// An empty disk would be unsafe: the server would forget its vote and the entries that it has
 /// acknowledged. A damaged log also keeps the server down in each save of the cluster.
 pub(super) fn create_unreadable_disk() -> SimulatedDisk {
-    // A gap between two segments is never mistaken for a torn write.
-    let files = ["wal-0000000001.log", "wal-0000000003.log"].map(|name| (name.to_owned(), Vec::new()));
+    let files = UNREADABLE_FILES.map(|name| (name.to_owned(), Vec::new()));
     SimulatedDisk::from_contents(BTreeMap::from(files)).expect("the names are valid")
+}
+
+/// True for a disk from [`create_unreadable_disk`]. It must never replace the files that it stands for.
+pub(super) fn is_unreadable_disk(disk: &SimulatedDisk) -> bool {
+    disk.used() == 0 && disk.contents().keys().eq(UNREADABLE_FILES)
+}
+
+/// Returns a disk on which these files of a log are durable.
+pub(super) fn create_disk_with_files(files: &BTreeMap<String, FileContent>) -> SimulatedDisk {
+    let contents = files
+        .iter()
+        .map(|(name, content)| (name.clone(), content.0.to_vec()));
+    SimulatedDisk::from_contents(contents.collect()).expect("the names and the size were checked")
 }
 
 /// Copies a node's simulated disk to real files in `folder`. Returns the mirror that keeps the files up to date.

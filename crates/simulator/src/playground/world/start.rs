@@ -1,6 +1,6 @@
 //! Creation of a world, and start of its nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::io;
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use raft_server::storage::wal::WalOptions;
 use super::super::clock::Clock;
 use super::super::cluster_view::Condition;
 use super::super::data_dir::{self, ClusterFoundingInfo, DataDir, DataDirError};
-use super::super::host::{HostKind, HostRequest, HostResponse, HostedNode, ServerHosts, StoppedNode};
+use super::super::host::{HostKind, HostedNode, ServerHosts, StoppedNode};
 use super::super::machine_vtable::MachineVtable;
 use super::super::mirror::DiskFileMirror;
 use super::super::network::{CLUSTER, SimulatedNetwork};
@@ -136,7 +136,7 @@ impl<M: Inspect + Default> World<M> {
         }
         settings.check().map_err(WorldError::Settings)?;
 
-        let mut data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
+        let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
         let founding = match &data_dir {
             Some(folder) => data_dir::prepare_for_cluster(folder, nodes)?,
             None => ClusterFoundingInfo {
@@ -152,15 +152,11 @@ impl<M: Inspect + Default> World<M> {
         world.add_programs(programs);
         world.start_loaded_servers(&mut damage);
 
-        let damaged_servers: BTreeSet<NodeId> = damage.keys().copied().collect();
         let can_leave_down = policy == DamagedServerPolicy::LeaveDown
             && !founding.is_founding
-            && (damaged_servers.len() as u64) < nodes;
+            && (damage.len() as u64) < nodes;
         if !can_leave_down && let Some((_, first_error)) = damage.pop_first() {
             return Err(first_error);
-        }
-        if let Some(folder) = &mut data_dir {
-            folder.damaged_servers = damaged_servers;
         }
 
         if !founding.is_founding {
@@ -314,34 +310,6 @@ impl<M: Inspect + Default> World<M> {
         self.sync_mirrors();
         let founders = self.configuration.voters.len() as u64;
         if let Err(error) = data_dir::mark_complete(&folder, id.number(), founders) {
-            self.mirror_errors.push(error.to_string());
-        }
-    }
-
-    /// Rewrites the files in the user's data directory that another program has deleted or changed, and
-    /// reports that. The run itself must not depend on the files, or it could not be repeated.
-    pub(super) fn repair_mirrors(&mut self) {
-        let Some(folder) = self.data_dir.clone().filter(DataDir::is_lasting) else {
-            return;
-        };
-
-        for id in first_nodes(self.nodes.len() as u64) {
-            let message = match &mut self.server(id).stopped {
-                Some(StoppedNode { mirror, disk, .. }) => {
-                    mirror.as_mut().and_then(|mirror| mirror.repair_files(disk))
-                }
-                None => match self.host.call(id, HostRequest::MendMirror) {
-                    HostResponse::Done(message) => message,
-                    _ => None,
-                },
-            };
-            self.mirror_errors.extend(message);
-        }
-
-        let founders = self.configuration.voters.len() as u64;
-        if !folder.is_marked()
-            && let Err(error) = data_dir::mark_complete(&folder, self.nodes.len() as u64, founders)
-        {
             self.mirror_errors.push(error.to_string());
         }
     }
@@ -516,6 +484,7 @@ impl SimulatedServerState {
             syncs_begun: 0,
             last_sync_due: VirtualTime::default(),
             disk_settings: None,
+            election_timeout: None,
             backlog: std::collections::VecDeque::new(),
             failure: None,
             stopped_view: None,

@@ -48,7 +48,8 @@ impl<M: Inspect + Default> World<M> {
         let server = self.server(id);
         let clock = server.clock;
         let key = (id, server.term, server.election_attempts);
-        let local_duration = image::timer_duration(self.random, &self.settings, timer, key);
+        let own_timeout = server.election_timeout;
+        let local_duration = image::timer_duration(self.random, &self.settings, own_timeout, timer, key);
         clock.lasting(local_duration)
     }
 

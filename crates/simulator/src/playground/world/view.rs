@@ -45,6 +45,12 @@ impl<M: Inspect + Default> World<M> {
                 .filter_map(|(id, server)| Some((*id, server.next_gossip?.at)))
                 .collect(),
             links: self.network.custom_link_settings(),
+            election_timeouts: self
+                .nodes
+                .iter()
+                .filter_map(|(id, server)| Some((*id, server.election_timeout?)))
+                .collect(),
+            replaced_disks: self.checks.replaced_disks().keys().copied().collect(),
             trace_hash: self.trace.hash(),
             broken: self
                 .violations()
@@ -128,6 +134,14 @@ impl<M: Inspect + Default> World<M> {
     /// Returns the writes on a node's disk, or `None` if the node does not exist.
     #[inline(never)]
     pub fn disk_records(&mut self, id: NodeId) -> Option<DiskRecords> {
+        let mut records = self.list_disk_writes(id)?;
+        if !self.host.is_program(id) {
+            records.folder = self.data_dir.as_ref().map(|data_dir| data_dir.folder_of(id));
+        }
+        Some(records)
+    }
+
+    fn list_disk_writes(&mut self, id: NodeId) -> Option<DiskRecords> {
         let server = self.nodes.get(&id)?;
         if server.condition == Condition::Down && !self.host.is_program(id) {
             let stopped = server

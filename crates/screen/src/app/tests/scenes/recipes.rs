@@ -154,6 +154,18 @@ const RECIPES: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "Stale reads",
+        &[
+            "n",
+            "100ms",
+            ":isolate 2",
+            "n",
+            "100ms",
+            ":read 2 x locally",
+            "=Reads see acknowledged writes",
+        ],
+    ),
+    (
         "Requests at followers",
         &[
             "n",
@@ -222,7 +234,20 @@ const RECIPES: &[(&str, &[&str])] = &[
             "=cut link",
         ],
     ),
-    ("Disks", &[":tab disk", "=What is on the disk?"]),
+    (
+        "Disks",
+        &[":tab disk", "=What is on the disk?", ":wipe 2", "=partly checked"],
+    ),
+    (
+        "Timeouts",
+        &[
+            ":election-timeout 2 100",
+            "100ms",
+            ":crash leader",
+            "500ms",
+            "=S2 wins term 2",
+        ],
+    ),
     (
         "Single messages",
         &[

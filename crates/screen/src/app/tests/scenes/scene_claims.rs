@@ -59,6 +59,15 @@ const CLAIMS: &[(&str, &[&str])] = &[
         "S1 is down",
         "all are up and a leader", "term 3 at S4 and S2 leads term 2 and 1 leaders",
     ]),
+    ("lost-disk", &[
+        "S3 is down and S2 leads",
+        "entry x=1 at S1 and entry x=1 at S2", "S3 leads and not entry x=1 at S3 and violation LeaderCompleteness",
+        "S3 leads and not entry x=1 at S3",
+        "entry x=1 at S1 and S2 leads", "S2 leads and S1 is down and no violation",
+        "S2 leads and voters 1,2,3",
+        "voters 2,3",
+        "entry x=1 at S4 and voters 2,3", "voters 2,3,4 and entry x=1 everywhere and no violation",
+    ]),
     ("lost-entry", &[
         "S1 leads and entry x=1 nowhere",
         "entry x=1 committed", "entry x=1 committed and not time 40 ms",

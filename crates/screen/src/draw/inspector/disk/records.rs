@@ -1,7 +1,6 @@
 //! The table of disk records, newest last. A mark separates synced records from those that a power
 //! failure can lose.
 
-use raft_consensus::types::{Entry, LogIndex};
 use raft_server::storage::wal::{Says, SegmentNumber, TornTail};
 use raft_simulator::playground::{DiskRecords, Fate, WrittenBatch};
 use ratatui::buffer::Buffer;
@@ -10,8 +9,7 @@ use ratatui::style::Style;
 
 use super::super::super::text::{Pen, fit, width, wrap_rows};
 use super::super::node::format_duration;
-use crate::cluster::story::Story;
-use crate::describe::content;
+use crate::describe::log_file::describe_record;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 
@@ -231,7 +229,8 @@ fn draw_record(
     }
 
     // Draw the columns to the left of the content.
-    let (kind, description) = describe_record(&record.says, input.story);
+    let (kind, description) =
+        describe_record(&record.says, input.story.machine_vtable(), input.story.names());
     let kind_style = record_kind_style(&record.says, text_style, theme);
     pen.skip(1)
         .put(marker, theme.warn)
@@ -298,50 +297,4 @@ fn draw_sync_boundary_line(records: &DiskRecords, columns: u16, theme: &Theme, p
     pen.write(&horizontal_line(left_length), style)
         .write(&label, style)
         .write(&horizontal_line(right_length), style);
-}
-
-/// Returns the kind and the content of a record, e.g. `vote` and `term 1, vote for S1`.
-fn describe_record(record: &Says, story: &Story) -> (&'static str, String) {
-    match record {
-        Says::Ballot(metadata) => {
-            let vote = match metadata.vote {
-                Some(candidate) => format!("vote for {}", story.names().of(candidate)),
-                None => "no vote".to_owned(),
-            };
-            ("vote", format!("term {}, {vote}", metadata.term))
-        }
-        Says::Append { first, entries } => ("append", format_appended_entries(*first, entries, story)),
-        Says::Truncate(first_deleted) => ("truncate", format!("deletes the entries from {first_deleted} on")),
-        Says::Snapshot { file, last, bytes } => (
-            "snapshot",
-            format!("up to entry {}, {bytes} bytes in {file}", last.index),
-        ),
-        Says::Compact(last_discarded) => (
-            "compact",
-            format!(
-                "discards the entries up to {}: the snapshot contains them",
-                last_discarded.index
-            ),
-        ),
-    }
-}
-
-/// Returns e.g. `entry 3: x=1, entry 4: x=2 (term 2)`. Only the last entry of a term names it.
-fn format_appended_entries(first_index: LogIndex, entries: &[Entry], story: &Story) -> String {
-    let mut descriptions = Vec::new();
-    for (offset, entry) in entries.iter().enumerate() {
-        let index = first_index.number() + offset as u64;
-        let command = content::format_entry(entry, story.machine_vtable(), story.names());
-        let description = format!("entry {index}: {command}");
-
-        let next_has_same_term = entries
-            .get(offset + 1)
-            .is_some_and(|next| next.term == entry.term);
-        if next_has_same_term {
-            descriptions.push(description);
-        } else {
-            descriptions.push(format!("{description} (term {})", entry.term));
-        }
-    }
-    descriptions.join(", ")
 }

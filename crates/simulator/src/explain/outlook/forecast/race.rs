@@ -149,7 +149,7 @@ impl<'a> VoteForecaster<'a> {
         }
 
         // The timer is not drawn yet. Half of all new timers are longer than the mean.
-        let timeouts = settings.election_timeout;
+        let timeouts = self.outlook.cluster.election_timeout(self.candidate.id);
         let mean_timeout = (timeouts.min() + timeouts.max()) / 2;
         let clock = self.candidate.clock;
         (clock.lasting(mean_timeout), clock.lasting(timeouts.max()))

@@ -153,7 +153,10 @@ impl StoryRows {
             (StoryEvent::Failed, Some(server)) => self.requests.mark_queued_writes_lost(server, Some(now)),
             (
                 StoryEvent::Action(
-                    Command::Crash(server) | Command::CutPower(server) | Command::Tear(server),
+                    Command::Crash(server)
+                    | Command::CutPower(server)
+                    | Command::Tear(server)
+                    | Command::ReplaceDisk { node: server, .. },
                 ),
                 _,
             ) => {

@@ -240,6 +240,7 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
                 ReadWay::Index => "",
                 ReadWay::Log => " by log",
                 ReadWay::Lease => " by lease",
+                ReadWay::Local => " locally",
             };
             Wordings::from([
                 vec![plain_part(format!("{client_reads}{key}{at_server}{by_method}"))],

@@ -1,10 +1,12 @@
 //! Checks if a command is possible now, and describes the problem if not. The functions that
 //! execute commands rely on these checks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
+use raft_server::storage::simulated::FileContent;
+use raft_server::storage::wal::is_log_file;
 
 use crate::playground::clock::Clock;
 use crate::playground::cluster_view::{Condition, MessageId, Whereabouts};
@@ -74,6 +76,10 @@ impl<M: Inspect + Default> World<M> {
             | Command::Tear(id)
             | Command::Readdress(id)
             | Command::DiskFault { node: id, .. } => self.check_exists(*id),
+            Command::ReplaceDisk { node, files } => {
+                self.check_exists(*node)?;
+                check_log_files(files)
+            }
             Command::Restart(id) => match self.condition(*id)? {
                 Condition::Down => Ok(()),
                 Condition::Up | Condition::Frozen => Err(CommandError::Up(*id)),
@@ -138,12 +144,10 @@ impl<M: Inspect + Default> World<M> {
                     "a clock can be up to 90 % fast or slow",
                 )
             }
-            Command::ElectionTimeout { min_ms, max_ms } => {
-                let span = Span::new(milliseconds(*min_ms), milliseconds(*max_ms));
-                check_setting(
-                    *min_ms > 0 && span.is_some(),
-                    "election timeouts must be 1 ms to an hour, with the shortest first",
-                )
+            Command::ElectionTimeout { min_ms, max_ms } => check_election_timeout(*min_ms, *max_ms),
+            Command::ServerTimeout { node, min_ms, max_ms } => {
+                self.check_exists(*node)?;
+                check_election_timeout(*min_ms, *max_ms)
             }
             Command::Heartbeat { every_ms } => {
                 let is_valid = *every_ms > 0 && milliseconds(*every_ms) <= Span::LONGEST;
@@ -338,6 +342,27 @@ impl<M: Inspect + Default> World<M> {
         }
         Ok(())
     }
+}
+
+fn check_election_timeout(min_ms: u64, max_ms: u64) -> Result<(), CommandError> {
+    let span = Span::new(milliseconds(min_ms), milliseconds(max_ms));
+    check_setting(
+        min_ms > 0 && span.is_some(),
+        "election timeouts must be 1 ms to an hour, with the shortest first",
+    )
+}
+
+fn check_log_files(files: &BTreeMap<String, FileContent>) -> Result<(), CommandError> {
+    check_setting(
+        files.keys().all(|name| is_log_file(name)),
+        "a disk has only the files of a log, such as wal-0000000001.log",
+    )?;
+
+    let total_bytes: u64 = files.values().map(|content| content.0.len() as u64).sum();
+    check_setting(
+        total_bytes <= Command::FILE_BYTES_MAX,
+        "the files of a new disk can have up to 8 MiB",
+    )
 }
 
 fn check_length(command: &str) -> Result<(), CommandError> {

@@ -1,14 +1,18 @@
-//! Crashes, power failures, restarts and thawing.
+//! Crashes, power failures, lost disks, restarts and thawing.
+
+use std::collections::BTreeMap;
 
 use raft_consensus::RoleName;
 use raft_consensus::types::{ClientRequest, LogIndex, NodeId, VirtualTime, WriteSequence};
 use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
+use raft_server::storage::simulated::FileContent;
 
 use crate::playground::cluster_view::Condition;
 use crate::playground::host::{HostInput, HostRequest};
 use crate::playground::record::{Loss, Stop, TraceEvent};
 use crate::playground::settings::DiskFault;
+use crate::playground::world::server_files::create_disk_with_files;
 use crate::playground::world::{
     EventQueueSlot, FrozenNodeEvent, PendingSnapshot, ScheduledEvent, SimulatedServerState, World,
 };
@@ -43,6 +47,27 @@ impl SimulatedServerState {
 impl<M: Inspect + Default> World<M> {
     pub(super) fn crash(&mut self, id: NodeId) {
         self.stop_node(id, |unsynced_from| Stop::Crash { unsynced_from });
+    }
+
+    /// Gives a node a disk with these files. A running node stops, and starts from it at once.
+    pub(super) fn replace_disk(&mut self, id: NodeId, files: &BTreeMap<String, FileContent>) {
+        let was_running = self.server(id).condition != Condition::Down;
+        if was_running {
+            self.stop_node(id, |_| Stop::Crash { unsynced_from: None });
+        }
+
+        let server = self.server(id);
+        server.stopped_view = None;
+        server.failure = None;
+        let stopped = server.stopped.as_mut();
+        stopped.expect("the world keeps the disk of a stopped node").disk = create_disk_with_files(files);
+        self.overwrite_files(id);
+
+        let last_commit = self.checks.committed().last_position();
+        self.checks.on_disk_replaced(id, last_commit);
+        if was_running {
+            self.restart(id);
+        }
     }
 
     /// Makes a node's disk fail, or repairs it.
@@ -105,16 +130,18 @@ impl<M: Inspect + Default> World<M> {
         }
 
         let journal = stopped.disk.drain_journal();
-        let mirror_error = stopped
-            .mirror
-            .as_mut()
-            .and_then(|mirror| mirror.apply_changes(journal));
-        self.mirror_errors.extend(mirror_error);
+        if !journal.is_empty()
+            && let Some(mirror) = &mut stopped.mirror
+        {
+            let mirror_error = mirror.apply_changes(journal).or_else(|| mirror.sync());
+            self.mirror_errors.extend(mirror_error);
+        }
     }
 
     /// Restarts a node. If it fails to start, it stays stopped, and the trace contains the reason.
     pub(super) fn restart(&mut self, id: NodeId) {
         self.repair_mirrors();
+        self.repair_files_of(id);
         let start_result = self.start_node(id);
         if start_result.is_err() {
             self.record_failed_start(id);
@@ -147,6 +174,9 @@ impl<M: Inspect + Default> World<M> {
             let mut stopped = self.host.remove(id).stop();
             let open_proposals = std::mem::take(&mut stopped.open_proposals);
             self.server(id).stopped = Some(stopped);
+
+            // Only changes from now on count at a restart.
+            self.repair_files_of(id);
             open_proposals
         };
 

@@ -81,6 +81,10 @@ impl<M: Inspect + Default> World<M> {
         let query = Bytes::from(query);
         self.checks.on_read_sent(id);
         self.reference_machine.record_read(id, query.clone());
+        if way == ReadWay::Local {
+            self.reference_machine.mark_read_as_local(id);
+        }
+
         let request = SessionlessRequest {
             content: Asked::Query(query.clone()),
             way: Some(way),

@@ -1,24 +1,21 @@
 //! Restores a world from an image.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
 use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
 use raft_server::machine::Inspect;
 use raft_server::node;
 use raft_server::node::{NodeSettings, restore_node};
-use raft_server::storage::Syncing;
 use raft_server::storage::simulated::SimulatedDisk;
 
 use super::super::super::cluster_view::Condition;
 use super::super::super::data_dir::{self, DataDir};
-use super::super::super::host::{HostKind, HostRequest, HostResponse, HostedNode, StoppedNode};
+use super::super::super::host::{HostKind, HostedNode, StoppedNode};
 use super::super::super::machine_vtable::MachineVtable;
-use super::super::super::mirror::DiskFileMirror;
 use super::super::super::network::{MessageInFlight, SimulatedNetwork};
 use super::super::super::random::RandomSource;
 use super::super::super::trace::TraceBuffer;
-use super::super::server_files::{open_folder, write_disk_files};
 use super::super::start::{WorldError, node_settings};
 use super::super::{
     EventQueueSlot, FrozenNodeEvent, PendingSnapshot, RunningTimer, ScheduledEvent, SimulatedServerState,
@@ -55,7 +52,7 @@ impl<M: Inspect + Default> World<M> {
         if let Some(path) = data_dir {
             let folder = DataDir::lasting(vtable, path);
             data_dir::check_vacant(&folder).map_err(WorldError::from)?;
-            world.begin_mirroring_disks(&folder)?;
+            world.begin_mirroring_disks(&folder, BTreeMap::new())?;
         }
         Ok(world)
     }
@@ -93,6 +90,13 @@ impl<M: Inspect + Default> World<M> {
             .map(|(at, order)| world.restore_event(at, order, ScheduledEvent::Client));
         world.restore_network(&image);
 
+        // The checks must know of all replaced disks before they see the first node.
+        for node in &image.nodes {
+            if let Some(last_commit) = node.disk_replaced_after {
+                world.checks.on_disk_replaced(node.id, last_commit);
+            }
+        }
+
         let pending = ImagePendingEffects::from_image(&image);
         for node in image.nodes {
             world.restore_node(node)?;
@@ -106,67 +110,6 @@ impl<M: Inspect + Default> World<M> {
             world.is_halted = !new_violations.is_empty();
         }
         Ok(world)
-    }
-
-    /// Mirrors the disks to an empty folder that the caller deletes after the run. Nothing in it is
-    /// synced.
-    ///
-    /// # Errors
-    ///
-    /// If the files can't be written. The world can continue without them.
-    #[inline(never)]
-    pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
-        let folder = DataDir {
-            syncing: Syncing::Never,
-            ..DataDir::lasting(self.machine_vtable, path)
-        };
-        data_dir::check_vacant(&folder)?;
-        self.begin_mirroring_disks(&folder)
-    }
-
-    /// Takes over the data directory of another world, and mirrors this world's disks there. If
-    /// that fails, it is [reported](Self::drain_complaints), and the world continues without files.
-    #[inline(never)]
-    pub fn take_files_from(&mut self, mut previous: Self) {
-        let folder = previous.data_dir.take();
-        drop(previous);
-        if let Some(folder) = folder
-            && let Err(error) = self.begin_mirroring_disks(&folder)
-        {
-            self.mirror_errors.push(error.to_string());
-        }
-    }
-
-    /// Writes all disks to the data directory. The description of the cluster is removed first and
-    /// written last, so that an incomplete folder is never used as a cluster.
-    fn begin_mirroring_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
-        data_dir::mark_incomplete(folder)?;
-
-        let mut ids: Vec<NodeId> = self.nodes.keys().copied().collect();
-        ids.retain(|id| !folder.damaged_servers.contains(id));
-        for id in ids {
-            if let Some(stopped) = self.server(id).stopped.as_mut() {
-                stopped.mirror = Some(write_disk_files(folder, id, &mut stopped.disk)?);
-                continue;
-            }
-
-            // A running node owns its disk, so its host writes the files.
-            let mirror = DiskFileMirror::unwritten(open_folder(folder, id)?);
-            if let HostResponse::Done(Some(mirror_error)) =
-                self.host.call(id, HostRequest::BeginMirror(mirror))
-            {
-                self.mirror_errors.push(mirror_error);
-            }
-        }
-
-        data_dir::write_rules_marker(folder, self.settings.rules)?;
-        data_dir::mark_complete(
-            folder,
-            self.nodes.len() as u64,
-            self.configuration.voters.len() as u64,
-        )?;
-        self.data_dir = Some(folder.to_owned());
-        Ok(())
     }
 
     fn restore_network(&mut self, image: &WorldImage) {
@@ -227,6 +170,8 @@ impl<M: Inspect + Default> World<M> {
             gossips,
             disk,
             disk_settings,
+            disk_replaced_after: _,
+            election_timeout,
             syncs_begun,
             last_sync_due,
             process,
@@ -250,6 +195,7 @@ impl<M: Inspect + Default> World<M> {
             },
         );
         server.disk_settings = disk_settings;
+        server.election_timeout = election_timeout;
         server.syncs_begun = syncs_begun;
         server.last_sync_due = last_sync_due;
         server.failure = failure;

@@ -36,6 +36,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
         cluster_command("crash").with_completions(suggest_servers),
         cluster_command("cut-power").with_completions(suggest_servers),
         cluster_command("tear").with_completions(suggest_servers),
+        cluster_command("wipe").with_completions(suggest_servers),
         cluster_command("freeze").with_completions(suggest_servers),
         cluster_command("restart").with_completions(suggest_servers),
         cluster_command("thaw").with_completions(suggest_servers),
