@@ -15,6 +15,7 @@ use raft_play_screen::input::keymap::{KeyGroup, Mode, Row};
 use raft_play_screen::input::palette::find_syntax_and_example;
 use raft_play_screen::input::{keymap, palette};
 use raft_simulator::check::Property;
+use raft_simulator::explain::describe_harm;
 
 use self::declarations::{fields_in, limits_in, source};
 
@@ -198,13 +199,16 @@ fn rules_page_is_current() {
         [
             format!("{}<br>{}", it.title(), code(it.name())),
             format!("{} ({})", it.sentence(), it.section()),
+            describe_harm(*it).map_or("suspended", |_| "checked").to_owned(),
         ]
     });
     let guarantees =
         "The simulator checks these after every event. In `--expect violation:NAME` and the condition\n\
-        `violation NAME`, use the one-word name from the table, such as `ElectionSafety`.\n\n"
+        `violation NAME`, use the one-word name from the table, such as `ElectionSafety`.\n\n\
+        Once a server has [lost its disk](../GUIDE.md#lose-a-disk), only what a client can notice is checked. The other\n\
+        checks assume that disks keep their data, so they would report every harmless wipe.\n\n"
             .to_owned()
-            + &table(["guarantee", "meaning"], rows);
+            + &table(["guarantee", "meaning", "after a lost disk"], rows);
 
     let body = section("Rules", &rules) + &section("Guarantees", &guarantees);
     assert_current("rules", "Rules and guarantees", &body);
