@@ -199,6 +199,10 @@ fn a_damaged_entry_keeps_its_server_down_until_it_is_repaired() {
     desk.screen.does("restart 1; 100; restart 1");
     assert_eq!(desk.s1().condition, Condition::Down);
     assert_contains(desk.s1().failure.as_ref().unwrap(), &["damaged at byte"]);
+    desk.screen
+        .does("why")
+        .assert_shows(&["You change S1's files"])
+        .press("Esc");
 
     // An editor saves by replacing the file, so the server's old handle would miss later writes.
     fs::remove_file(desk.log_path()).unwrap();

@@ -549,6 +549,7 @@ const CRATES: &[Crate] = &[
                 may_use: &[
                     "error",
                     "words",
+                    "raft_consensus::ReadWay",
                     "raft_consensus::types",
                     "raft_play_files::recording",
                     "raft_play_screen::cluster::observed",

@@ -96,3 +96,18 @@ test("joint consensus has words and two counts", async () => {
     assert.equal(await person.page.locator(".settings").textContent(), "speed 0.5");
     await person.leaves();
 });
+
+test("a server's own controls wipe it and read at it, and the page says what is still checked", async () => {
+    for (const device of [LAPTOP, PHONE]) {
+        const person = await open("#seed=42", device);
+        await person.runs(1000, "write x=1", 200, "select 2");
+        await (await person.chooses("Wipe the disk of S2")).frame();
+        const safety = person.page.locator(".safety");
+        assert.equal(await safety.textContent(), "partly checked");
+        assert.match(await safety.getAttribute("title"), /Log Matching.*no longer true for S2/);
+
+        await person.chooses("Read x locally at S2");
+        await person.page.getByText("Violated: Reads see acknowledged writes").first().waitFor();
+        await person.leaves();
+    }
+});

@@ -138,8 +138,14 @@ fn in_an_experiment(case: &Case<'_>) -> Vec<Command> {
 
 /// Returns the hash of a typed solution at the time of its line.
 fn in_a_solution(case: &Case<'_>) -> String {
+    // A task permits `wipe` only if it names it.
+    let permit = if case.line.starts_with("wipe") {
+        "permit: [\"wipe\"], "
+    } else {
+        ""
+    };
     let task = format!(
-        "(title: \"T\", start: {}, rules: [OneVotePerTerm], goals: [\"a leader\"])",
+        "(title: \"T\", start: {}, {permit}rules: [OneVotePerTerm], goals: [\"a leader\"])",
         case.scene("")
     );
     let now = case.now();

@@ -134,7 +134,9 @@ pub(super) fn parse_election_timeout(text: &str, context: &ParseContext<'_>) -> 
         return Ok(Command::ServerTimeout { node, min_ms, max_ms });
     }
 
-    reject_server_as_time(text, ("election-timeout", "elect"), context)?;
+    reject_server_as_time(text, ("election-timeout", "elect"), context).map_err(|refusal| {
+        format!("{refusal}. To give that server its own timeout, type `election-timeout {text} 100`")
+    })?;
     let (min_ms, max_ms) = parse_election_timeout_range(text)?;
     Ok(Command::ElectionTimeout { min_ms, max_ms })
 }

@@ -71,7 +71,7 @@ pub fn correct_typed_request(command: &mut Command, context: &ParseContext<'_>) 
     match kind {
         RequestKind::Write => reject_doubtful_label(text, context),
         RequestKind::Read => Err(
-            "A read names one key, as in `read x`. For another kind of read, add `locally` or `by lease`"
+            "A read names one key, as in `read x`. For another kind of read, end the line with `locally` or `by lease`"
                 .to_owned(),
         ),
     }

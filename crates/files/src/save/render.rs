@@ -13,7 +13,7 @@ const HEADER: &str = "// A save of raft-play: open it with `raft-play --load` an
 const EDITING_ADVICE: &str = "\
 This comment only describes the save, so changing it has no effect. The data follow.
 Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
-(term, \"command\"). If you change a server's term, vote or log, delete its `disk`, `writes` and `held`.";
+(term, \"command\"). If you change a server's term, vote or log, it gets a new disk with that content.";
 const INDENT: &str = "    ";
 
 // Numbers of nesting levels that `append_field` expands to one line per item.

@@ -246,7 +246,9 @@ impl CauseTracker {
             (TraceEvent::Stopped { node, how }, _) => {
                 self.triggers.on_server_stopped(context, *node);
                 let disk_fault = match how {
-                    Stop::Failed { .. } => context.faults.origin_of(&FaultKind::BrokenDisk(*node)),
+                    Stop::Failed { .. } => [FaultKind::BrokenDisk(*node), FaultKind::LostDisk(*node)]
+                        .iter()
+                        .find_map(|fault| context.faults.origin_of(fault)),
                     _ => None,
                 };
                 let mut cause = StoryLineCause::from_lines([disk_fault, current_command()]);

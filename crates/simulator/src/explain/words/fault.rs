@@ -10,6 +10,7 @@ use super::line_draft::LineDraft;
 use super::naming::{self, format_log_range, format_range_briefly};
 use super::{gossip, manual_delivery};
 use crate::check::Property;
+use crate::explain::faults::FaultKind;
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
@@ -82,9 +83,19 @@ pub(crate) fn describe_server_stop(
         )),
         Stop::Failed { reason } => {
             let reason = readable(reason.as_bytes());
+            let has_faulty_disk = memory
+                .faults
+                .find_active(&FaultKind::BrokenDisk(server.id))
+                .is_some();
+            let rule = if memory.has_lost_disk(server.id) && !has_faulty_disk {
+                "A server must not start without entries that it may have acknowledged. Here you can also \
+                 put its files back, or wipe it"
+            } else {
+                "A server with a failed disk stops"
+            };
             let draft = LineDraft::new_milestone(server, format!("{server} fails: {reason}"))
                 .with_timeline_mark(Mark::Crash)
-                .with_reason("A server with a failed disk stops", "")
+                .with_reason(rule, "")
                 .with_fact(reason);
             Some(draft)
         }
