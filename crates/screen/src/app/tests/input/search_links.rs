@@ -12,7 +12,7 @@ use crate::state::search::SearchResultAction;
 use crate::testing::Keyboard;
 
 /// Glossary entries by their first name, and a condition that must hold on the slide they link to.
-const SLIDE_CONDITIONS: [(&[&str], &str); 26] = [
+const SLIDE_CONDITIONS: [(&[&str], &str); 27] = [
     (
         &["AppendEntries", "consistency check"],
         "entry y=4 at S2 and not entry y=4 at S3",
@@ -58,14 +58,15 @@ const SLIDE_CONDITIONS: [(&[&str], &str); 26] = [
     (&["entry"], "entry x=3 at S1"),
     (&["lease", "stale read"], "violation ReadsSeeAcknowledged"),
     (&["linearizable", "ReadIndex"], "2 leaders"),
+    (&["lost disk"], "S3 leads and not entry x=1 at S3"),
     (&["next index", "refuse"], "S1 leads and not S2 matches S1"),
     (&["power failure"], "entry x=1 nowhere"),
     (&["PreVote", "session"], "S1 leads term 1 and all is committed"),
     (&["split vote"], "S1 has 2 votes and S2 has 2 votes"),
     (&["unknown"], "x is a at S1"),
 ];
-/// The entries whose slide is about the harm of a broken rule or clock.
-const ENTRIES_WITH_BROKEN_RULE: [&str; 3] = ["lease", "power failure", "stale read"];
+/// The entries whose slide is about the harm of a broken rule, clock or disk.
+const ENTRIES_WITH_BROKEN_RULE: [&str; 4] = ["lease", "lost disk", "power failure", "stale read"];
 
 #[test]
 #[ignore = "slow; ./check runs it"]
