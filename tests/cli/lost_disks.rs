@@ -103,7 +103,10 @@ impl Desk {
         let before = (self.screen.trace_hash(), fs::read(self.log_path()).unwrap());
         self.screen.send_command("restart 1");
         assert_contains(self.screen.error(), &[reason]);
-        assert!(before == (self.screen.trace_hash(), fs::read(self.log_path()).unwrap()));
+        assert_eq!(
+            before,
+            (self.screen.trace_hash(), fs::read(self.log_path()).unwrap())
+        );
     }
 }
 
@@ -172,7 +175,8 @@ fn a_save_without_its_past_remembers_the_wipe() {
 
 #[test]
 fn a_restart_finds_deleted_files_and_one_undo_reverts_it() {
-    for mut desk in [Desk::with_data_dir(), Desk::with_temporary_files()] {
+    for new_desk in [Desk::with_data_dir, Desk::with_temporary_files] {
+        let mut desk = new_desk();
         desk.screen.does("crash 1");
         fs::remove_dir_all(desk.path("S1")).unwrap();
         desk.screen.does("100; pause; restart 1");
@@ -233,7 +237,8 @@ fn a_cut_log_and_an_old_copy_start_with_fewer_entries() {
 
 #[test]
 fn changed_files_survive_an_undo_that_leaves_their_server_down() {
-    for mut desk in [Desk::with_data_dir(), Desk::with_temporary_files()] {
+    for new_desk in [Desk::with_data_dir, Desk::with_temporary_files] {
+        let mut desk = new_desk();
         desk.screen.does("crash 1; 50; write x=3; 100");
         fs::remove_dir_all(desk.path("S1")).unwrap();
         desk.screen.does("undo; restart 1");
@@ -270,7 +275,8 @@ fn other_changes_of_the_files_are_no_lost_disk() {
         ("crash 1; 100; write x=3; 100", "S1", "previous; restart 1"),
     ];
     for (before, deleted, after) in cases {
-        for mut desk in [Desk::with_data_dir(), Desk::with_temporary_files()] {
+        for new_desk in [Desk::with_data_dir, Desk::with_temporary_files] {
+            let mut desk = new_desk();
             desk.screen.does(before);
             fs::remove_dir_all(desk.path(deleted)).unwrap();
             for line in after.split("; ") {

@@ -80,7 +80,7 @@ impl VanishingEntries {
             TraceEvent::Lost { message, .. } => may_have_lost_copy |= self.forget_message(*message),
 
             TraceEvent::Stopped { .. } | TraceEvent::Commanded(Command::ReplaceDisk { .. }) => {
-                may_have_lost_copy = true
+                may_have_lost_copy = true;
             }
             TraceEvent::Started { node, .. } => {
                 // The memory can't tell if a deletion was undone, so stop watching.

@@ -23,6 +23,7 @@ const PROPOSAL_RULE: &str = "A client sends its commands to the leader, which re
 /// Describes a command of a user or script, e.g. `you crash S2`.
 ///
 /// Returns `None` if the command's effect is reported instead.
+#[expect(clippy::too_many_lines, reason = "one arm for each command")]
 pub(crate) fn describe_command(
     memory: &NarratorMemory,
     wording: Wording<'_>,
