@@ -169,7 +169,7 @@ impl State {
     }
 
     /// True if some log was typed as `?`.
-    pub(super) fn has_unknown_log(&self) -> bool {
+    pub fn has_unknown_log(&self) -> bool {
         self.servers
             .iter()
             .any(|server| server.given == KnownServerDetail::Nothing)

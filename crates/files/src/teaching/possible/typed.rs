@@ -83,6 +83,20 @@ impl State {
         self.clone()
     }
 
+    /// Makes each log unknown again that is `?` in `typed_logs`, except that of `edited_server`.
+    pub fn restore_unknown_logs(&mut self, typed_logs: &Self, edited_server: NodeId) {
+        for (server, typed_server) in self.servers.iter_mut().zip(&typed_logs.servers) {
+            if typed_server.given == KnownServerDetail::Nothing && server.id != edited_server {
+                server.clone_from(typed_server);
+            }
+        }
+    }
+
+    /// Returns why Raft can't reach these logs, or `None` if no reason is known.
+    pub(crate) fn find_obstacle(&self) -> Option<String> {
+        obstacle::find_obstacle(self)
+    }
+
     /// Says which parts of the typed logs were ambiguous, and what the parser has added to them, e.g.
     /// `Entries 1 to 3 are taken to be of term 1 in all logs.`
     pub fn list_parser_remarks(&self) -> Vec<String> {

@@ -417,10 +417,9 @@ impl QuizQuestionGenerator<'_> {
             choices: choices.map(str::to_owned).to_vec(),
             right: right_index,
             reason: format!(
-                "The harm: {} ({}). “raft-play without {}” shows how.{caveat}",
+                "The harm: {} ({}).{caveat}",
                 story.harm.words(),
-                story.rule.section(),
-                story.rule
+                story.rule.section()
             ),
             answer: None,
             drill: None,

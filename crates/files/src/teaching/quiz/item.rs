@@ -45,13 +45,18 @@ impl From<Exercise> for Item {
             _ => 1,
         };
 
+        // The answer also says how to repair the logs, which is no help to a student who didn't type them.
+        let obstacle = (question == Question::Occurs)
+            .then(|| state.find_obstacle())
+            .flatten();
+
         Self {
             text: question.sentence(),
             logs: Some((state, question)),
             rule: None,
             choices: vec!["Yes".to_owned(), "No, never".to_owned()],
             right: right_index,
-            reason: answer.reason.replace('`', ""),
+            reason: obstacle.as_ref().unwrap_or(&answer.reason).replace('`', ""),
             answer: Some(answer),
             drill: None,
         }
@@ -174,11 +179,15 @@ impl Item {
             Some((_, Question::WhileDown(_))) => "No server leads. ",
             Some(_) => "All servers are followers. ",
         };
+        let explanation = match self.rule {
+            Some(rule) => format!("{} To see how, search for “{rule}”.", self.reason),
+            None => self.reason.clone(),
+        };
         CourseStep {
             text: format!("{premise}{}", self.text),
             choices,
             hint: Some(self.hint_text().to_owned()),
-            then: Some(self.reason.clone()),
+            then: Some(explanation),
             drill: self.drill.clone(),
             ..CourseStep::default()
         }
