@@ -78,6 +78,8 @@ const MARKUP = /(?:&(?:quot|gt|lt|nbsp|apos|#0*3[49]|#x2[27]);|(?:\]|%5D)\(|(?:<
 const AFTER_CODE = /[^\p{L}\p{N}_-]+$/u;
 /** Logs can end with a dash, which is an empty log. */
 const AFTER_LOGS = /[^\p{L}\p{N}\u2010-\u2015\u2212-]+$/u;
+/** Unknown logs look like punctuation. */
+const UNKNOWN_LOGS = /^(?:\s*[/:]\s*\?)*/;
 const AFTER_WORD = /[^\p{L}\p{M}\p{N}]+$/u;
 
 /**
@@ -110,7 +112,10 @@ function clean(name, encoded) {
         return decode(encoded.replace(/[.,;:!?)\]'*]+$/, "")).replace(/[\s">»”’…。]+$/, "").trim();
     }
     const text = decode(decode(encoded)).replace(/\p{Cf}/gu, "");
-    return text.replace(name === "share" ? AFTER_CODE : name === "logs" ? AFTER_LOGS : AFTER_WORD, "").trim();
+    if (name === "logs") {
+        return text.replace(AFTER_LOGS, (tail) => UNKNOWN_LOGS.exec(tail)?.[0] ?? "").trim();
+    }
+    return text.replace(name === "share" ? AFTER_CODE : AFTER_WORD, "").trim();
 }
 
 /**

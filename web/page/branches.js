@@ -12,6 +12,7 @@ import { drawTable } from "table";
 const MARKUP = `<header><h2></h2>
     <button data-key="↑" aria-label="Previous event">|◀&#xfe0e;</button>
     <button data-key="↓" aria-label="Next event">▶&#xfe0e;|</button>
+    <span class="columns"><button data-steps="-3">Earlier entries</button> <button data-steps="3">Later entries</button></span>
     <button data-key="Enter">Go to the other branch</button>
     <button data-key="Esc" class="close" aria-label="Close">✕</button></header>
 <div class="sides"><section></section><section></section></div>`;
@@ -32,7 +33,7 @@ export class Branches {
     #element;
     #sides;
 
-    constructor(element) {
+    constructor(element, redraw) {
         this.#element = element;
         element.innerHTML = MARKUP;
         this.#sides = [...element.querySelectorAll("section")].map((side) => {
@@ -41,6 +42,12 @@ export class Branches {
             const story = new Story(side.querySelector(".told"));
             return { side, story, logs: new Logs(), layers: { logs: new Layer(svg), flying: new Layer(svg) } };
         });
+        for (const button of element.querySelectorAll("[data-steps]")) {
+            button.addEventListener("click", () => {
+                this.#sides.forEach(({ logs }) => logs.scroll(Number(button.dataset.steps)));
+                redraw();
+            });
+        }
     }
 
     /** Shows the branches, `Branches` in src/ui/stage/branches.rs. Nothing hides them. */
@@ -68,5 +75,6 @@ export class Branches {
             // A row leads to a moment only in the branch that is shown.
             side.querySelectorAll("[data-visit]").forEach((row) => (row.disabled = true));
         }
+        this.#element.querySelector(".columns").hidden = !this.#sides.some(({ logs }) => logs.scrolls);
     }
 }

@@ -1,5 +1,6 @@
 // Questions and lists of the program over the picture: a text field, choices, or both.
 
+import { DeletedSaves } from "deleting";
 import { make, perform, say, set, show } from "dom";
 import { usesKeyboard } from "focus";
 import { keepLineEnds } from "keyboard";
@@ -15,6 +16,8 @@ const MARKUP = `<div class="form">
     <p class="preview"></p>
     <button type="button" class="ok">OK</button>
 </div>`;
+
+const SEARCH_HINT = "Type a word or a question, for example “split brain”.";
 
 /** The ways to steer a lecture. They come before all other keys. */
 const LECTURE_KEYS = [
@@ -101,11 +104,14 @@ export class Dialog {
     #refused = null;
     /** The slider that the user is moving. Time can run meanwhile. */
     #moving = null;
+    #deleted;
 
     /** The element gets clicks on `data-do` and `data-opens` buttons from its parent. */
     constructor(element, host) {
         this.#element = element;
         this.#host = host;
+        const listAgain = () => host.act((lab) => ["Esc", ":open"].map((words) => perform(lab, words)));
+        this.#deleted = new DeletedSaves(listAgain, (reason) => host.say(reason));
         element.innerHTML = MARKUP;
         this.#find(".ok").addEventListener("click", () => this.#host.act((lab) => perform(lab, "Enter")));
         const field = this.#find("input");
@@ -147,11 +153,11 @@ export class Dialog {
             this.#refused = { input: dialog.input, refusal };
         }
         const { chosen, tracks, groups, error } = dialog;
-        const title = isHelp ? "Keys and answers" : dialog.title;
+        const title = !isHelp ? dialog.title : showsKeys ? "Keys and answers" : "Search";
         const input = search?.input ?? dialog.input;
         const found = input ? search?.found : null;
-        const details = found ? (found[search.chosen]?.details ?? []) : dialog.details;
-        const choices = isHelp && !input ? [...(slide ? LECTURE_KEYS : []), ...KEYS] : dialog.choices;
+        const details = found ? (found[search.chosen]?.details ?? []) : search && isHelp && !input ? [SEARCH_HINT] : dialog.details;
+        const choices = showsKeys ? [...(slide ? LECTURE_KEYS : []), ...KEYS] : isHelp && !input ? [] : dialog.choices;
         const isTyped = Boolean(open.dialog);
         const field = this.#find("input");
         say(this.#find("h2"), title);
@@ -175,12 +181,14 @@ export class Dialog {
                 ? make("button", { type: "button", "aria-pressed": String(number === chosen), on: choose }, words)
                 : make("p", {}, words);
         };
+        const deletable = (choice, number) =>
+            groups[number] === "Your clusters" ? this.#deleted.addDeleteButton(row(choice, number), choice[0]) : row(choice, number);
         const run = (command) => this.#host.act((lab) => ["Esc", command].map((words) => perform(lab, words)));
         if (tracks.length) {
             this.#drawSliders(list, choices, tracks);
         } else if (found) {
             this.#drawResults(list, search);
-        } else if (show(list, [choices, chosen], () => grouped(choices.map(row), groups, !input, run))) {
+        } else if (show(list, [choices, chosen], () => [...(groups.length ? this.#deleted.buildRows() : []), ...grouped(choices.map(deletable), groups, !input, run)])) {
             list.querySelector("[aria-pressed=true]")?.scrollIntoView({ block: "nearest" });
         }
         // On a phone, a keyboard would cover the choices.

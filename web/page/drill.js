@@ -74,7 +74,7 @@ export function drawDrill(element, course) {
     }
     const { drill, paragraphs, next, buttons } = course;
     const hasChanged = show(element, [drill, paragraphs, next], () => {
-        const texts = paragraphs.map(({ kind, text }) => make("p", { class: `is-${kind}` }, text));
+        const texts = paragraphs.map(({ kind, text, forButtons }) => make("p", { class: `is-${kind}` }, forButtons ?? text));
         const figure = drill.steps.length ? [make("h2", {}, "Figure 2, for this case"), make("ol", {}, drill.steps.map(stepOf))] : [];
         const names = drill.names.map(([name, meaning]) => make("p", { class: "meaning" }, make("b", { translate: "no" }, name), `: ${meaning}`));
         const onward = next ? make("button", { "data-key": next.key, class: "main" }, next.label) : [];

@@ -22,9 +22,9 @@ function questionOf(stage) {
         const isNew = isReady && partition[open.partition.target]?.length === 0;
         return {
             asks: "Who can reach whom?",
-            how: isNew ? "Choose the servers of the new group." : "Choose a server to move it to another group.",
+            how: isNew ? "Choose the servers of the new group." : "Click a server to move it to another group.",
             buttons: [
-                make("button", { "data-key": "Enter", class: "main", disabled: !isReady }, "Cut off"),
+                make("button", { "data-key": "Enter", class: "main", disabled: !isReady }, "Apply"),
                 make("button", { "data-key": "|" }, "New group"),
                 cancel,
             ],

@@ -45,14 +45,15 @@ export const firstStepOf = (stage) => hintOf(stage).at(0);
  * @param {Stage} stage
  */
 export function drawHint(element, stage) {
-    const { runs, now, end, story, here, open, outcomes } = stage;
+    const { runs, now, end, story, here, open, outcomes, showsAnswer } = stage;
     const event = runs || open || outcomes.hidesLastEvent ? undefined : story[here ?? -1];
     const [step, key] = hintOf(stage);
     const usual = outcomes.rows.length ? "Click a row to see why." : "Nothing has happened yet.";
     const offersWhy = key === WHY || Boolean(event);
     // Unless the user has stepped to this event, "Why?" explains a whole row.
     const lead = outcomes.isAtEvent ? "" : "Last event, ";
-    const isPast = now < end && !open?.why;
+    // The end of an answer's run is not the user's present. The head has the way back.
+    const isPast = now < end && !open?.why && !showsAnswer;
 
     element.classList.toggle("is-step", Boolean(step && !event));
     show(element, [event, step ?? usual, isPast, offersWhy, lead, outcomes.filter], () => [

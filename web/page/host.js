@@ -21,13 +21,14 @@ import { tick } from "clock";
 import { make } from "dom";
 import { keepFocus } from "focus";
 import { pressOf } from "keyboard";
-import init, { Lab } from "lab";
+import init, { Lab, captureScreen, linkProblem } from "lab";
 import { compiled, showProgress } from "loading";
 import { announce } from "news";
 import { Opening } from "opening";
 import { addressOf, isPicture, pngOf } from "pictures";
-import { setNotes } from "speaker";
-import { arrive, forget, keep } from "visits";
+import { followLab, setNotes } from "speaker";
+import { getTheme } from "theme";
+import { addEntry, arrive, forget, keep } from "visits";
 
 const views = new Map();
 let active = null;
@@ -50,22 +51,19 @@ const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 /** The address of the whole page, without what it opens. */
 const page = () => location.href.replace(/[?#].*/s, "");
 
-const isDark = () => matchMedia("(prefers-color-scheme: dark)").matches;
-
 /**
  * Starts a lab with the first meaning of a link that can be opened. Throws a sentence if none can.
  * @param {Pick<import("./address.js").Link, "opens" | "options">} link
- * @param {string | null} resume
+ * @param {Partial<import("./visits.js").Screen>} kept
  */
-function create({ opens: [open, ...others], options }, resume = null) {
-    const theme = isDark() ? "dark" : "light";
+function create({ opens: [open, ...others], options }, kept = {}) {
     try {
-        return new Lab(JSON.stringify({ columns: 100, rows: 30, ...options, open, resume, files: added(), theme, embedded: isEmbedded }));
+        return new Lab(JSON.stringify({ columns: 100, rows: 30, ...options, open, ...kept, files: added(), theme: getTheme(), embedded: isEmbedded }));
     } catch (error) {
         if (!others.length) {
             throw error;
         }
-        return create({ opens: others, options }, resume);
+        return create({ opens: others, options }, kept);
     }
 }
 
@@ -123,7 +121,9 @@ function turnTo(number, keepsCluster) {
 /** Keeps the user's work, because the page may be closed, or show something else. */
 function leave() {
     if (lab && !isEmbedded) {
-        keep(lab.changedRun());
+        // A lecture's clock counts only the time of ticks.
+        advance();
+        keep(JSON.parse(captureScreen(lab)));
         lab.leave();
     }
 }
@@ -134,7 +134,7 @@ function open() {
     if (lab?.isUnsaved() && !isEmbedded && !confirm("Your work is not saved. Drop it, and open the other address?")) {
         return;
     }
-    const left = isEmbedded ? null : arrive();
+    const { resume: left, place } = isEmbedded ? {} : arrive();
     const link = readLink(location.hash);
     const { opens, note, view, problems } = link;
     // The address of the course names its step, and that of a quiz its seed.
@@ -145,7 +145,7 @@ function open() {
     let next;
     let problem = "";
     try {
-        next = create(opening?.continues ? { opens: [], options: { seed: opening.seed } } : link, resume);
+        next = create(opening?.continues ? { opens: [], options: { seed: opening.seed } } : link, { resume, place });
     } catch (error) {
         // The name of a file stays as it is.
         problem = `${error}`.replace(/^[a-z](?!\S*\.\w)/, (first) => first.toUpperCase());
@@ -158,7 +158,7 @@ function open() {
     if (note !== undefined && !problem && !resume && !turnTo(isScene ? Lab.notePosition(scene, note) : note, !isScene)) {
         problems.push(`The link asks for note ${note}, which does not exist.`);
     }
-    host.say([problem, ...problems.slice(0, 3)].filter(Boolean).join("\n"));
+    host.say([problem, linkProblem(lab), ...problems.slice(0, 3)].filter(Boolean).join("\n"));
     if (problem && !isEmbedded) {
         lab.command("pause");
     }
@@ -186,6 +186,7 @@ function step() {
     followAddress();
     unsaved.hidden = !lab.isUnsaved();
     active?.draw(lab);
+    followLab(lab);
     keepFocus();
     if (rest < 0) {
         return;
@@ -214,6 +215,7 @@ function followAddress() {
             replace(withPart(hash, "from", position.from ?? null));
         }
     } else if ((kind === "learn" || kind === "quiz") && (name !== kind || position[name] !== place)) {
+        forget();
         replace(withPart(withPart(hash, kind, null), name, position[name] ?? null));
     } else if (kind === "logs" && position.logs && position.logs.replaceAll(" / ", "/") !== place && JSON.parse(lab.view()).open?.entry !== undefined) {
         forget();
@@ -240,7 +242,7 @@ function play(at) {
 /** Shows the recording. If the address opens something else, it only passes the time. */
 function begin() {
     const { hash } = location;
-    const isResumed = !isEmbedded && arrive() !== null;
+    const isResumed = !isEmbedded && arrive().resume !== null;
     opening = new Opening();
     opening.continues = hash.length < 2 && !isResumed;
     addEventListener("hashchange", () => opening?.outdate(), { once: true });
@@ -297,16 +299,15 @@ function serve() {
     }
 }
 
-const requests = {
-    async copy({ code, isLesson }) {
-        const { title, note } = JSON.parse(lab.view());
-        const { from } = Object.fromEntries(JSON.parse(lab.position()));
-        const place = isLesson ? from && `&from=${from}` : title !== null && `&note=${note?.number ?? 0}`;
-        const link = `${page()}#share=${code}${place || ""}`;
-        if (await copy(link)) {
-            host.say("Link copied", 3000);
-            return;
-        }
+/** Copies a link to this page, and says who can open it. */
+async function copyLink(fragment) {
+    const link = page() + fragment;
+    const isCopied = await copy(link);
+    if (isCopied && location.protocol === "file:") {
+        host.say("Link copied, but it works only on this computer. For students, put this page on a web server and share from there. Or hand out this page's file, with your lecture or a file from “Save …”.");
+    } else if (isCopied) {
+        host.say("Link copied", 3000);
+    } else {
         host.say("The browser does not let this page copy. Copy the link from here:");
         const field = make("input", { readonly: true, value: link, "aria-label": "Link" });
         field.addEventListener("click", (event) => event.stopPropagation());
@@ -314,7 +315,18 @@ const requests = {
         document.getElementById("says").append(field);
         field.focus();
         field.select();
+    }
+}
+
+const requests = {
+    async copy({ code, isLesson }) {
+        const { title, note } = JSON.parse(lab.view());
+        const { from } = Object.fromEntries(JSON.parse(lab.position()));
+        const place = isLesson ? from && `&from=${from}` : title !== null && `&note=${note?.number ?? 0}`;
+        await copyLink(`#share=${code}${place || ""}`);
     },
+
+    link: ({ address }) => copyLink(writeLink(address)),
 
     download({ name, text }) {
         const link = document.createElement("a");
@@ -347,8 +359,7 @@ const requests = {
         if (!isEmbedded) {
             const { view } = readLink(location.hash);
             keep(left);
-            history.pushState(null, "", writeLink(view ? [...parameters, ["view", view]] : parameters));
-            arrive();
+            addEntry(writeLink(view ? [...parameters, ["view", view]] : parameters), JSON.parse(lab.view()).excursionOrigin);
         }
     },
 

@@ -65,7 +65,7 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
             { label: `Remove ${server}`, does: `:remove ${id}` },
         ]],
         ["Cluster", [
-            { label: "Move servers between groups …", does: "p", key: "|" },
+            { label: "Move servers between groups …", page: "islands", key: "|" },
             { label: "Drop or hold a message …", does: "m" },
             { label: "Delay, loss and timers …", does: "L" },
             { label: "Delay and loss of one link …", does: "l" },
@@ -229,7 +229,7 @@ export class More {
 
             // The search does not know the words of the items.
             const all = items.length ? rows : [...noticeOf(notice), ...rows];
-return rows.length ? all : [...all, make("p", {}, "Nothing matches."), buttonOf({ label: "Type a command …", does: ":" })];
+            return rows.length ? all : [...all, make("p", {}, "Nothing matches."), buttonOf({ label: "Type a command …", does: ":" })];
         });
     }
 }

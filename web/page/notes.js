@@ -63,7 +63,7 @@ export function partsOf(text) {
 }
 
 /** The button of a lecture or a scene. It does what `PgDn` does next: `NextTurn` in crates/screen/src/activity/playback.rs. */
-const NEXT_TURNS = { skip: "Skip ›", answer: "Answer", note: "Next ›", scene: "Next scene ›" };
+const NEXT_TURNS = { skip: "Skip ›", answer: "Answer", note: "Next ›", scene: "Next scene ›", lecture: "Back to the lecture" };
 
 /**
  * Returns e.g. `7.2 · part 7 of 34`. A deck has no parts, and shows `3 / 12`.

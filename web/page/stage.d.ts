@@ -209,6 +209,8 @@ export interface Stage {
     hasTypedLogs: boolean;
     mayAsk: boolean;
     noteTurn: "skip" | "answer" | "note" | null;
+    excursionOrigin: string | null;
+    showsAnswer: boolean;
     showsKeys: boolean;
     search: { input: string; found: import("./results.js").Result[] | null; notice: string | null; chosen: number } | null;
     offersName: boolean;
@@ -216,7 +218,7 @@ export interface Stage {
     /** `Shown` in crates/screen/src/state/shown.rs. */
     shown: Record<"tools" | "members" | "commits" | "values" | "largeLogs" | "logDetails" | "logHeadings" | "allMessageLabels" | "candidateLinks", boolean>;
     picture: Picture;
-    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null; isAtEvent: boolean; hidesLastEvent: boolean };
+    outcomes: { rows: Row[]; leftOut: number; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null; isAtEvent: boolean; hidesLastEvent: boolean };
     verbs: Verb[];
     now: number;
     end: number;

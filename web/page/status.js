@@ -2,7 +2,7 @@
 
 /** @import { Fault, Stage } from "./stage.js" */
 
-import { make, show } from "dom";
+import { make, say, show } from "dom";
 import { serverName } from "names";
 
 /**
@@ -41,6 +41,16 @@ export function drawPlaces(element, { activity, title, course }) {
             return make("button", { class: name === "course" && "learn", "aria-current": isHere && "page", "data-go": (!isHere || name === "scenes") && does }, label);
         }),
     );
+}
+
+/**
+ * Shows the button that ends an excursion, or hides it.
+ * @param {HTMLElement} button
+ * @param {string | undefined} origin where the excursion has begun, for example `slide 3.2`
+ */
+export function drawWayBack(button, origin) {
+    button.hidden = !origin;
+    say(button, origin ? `Back to ${origin}` : "");
 }
 
 /**

@@ -4,7 +4,7 @@
 /** @import { Chain, Row, Stage } from "./stage.js" */
 
 import { chainOf } from "chain";
-import { make, set, show } from "dom";
+import { make, say, set, show } from "dom";
 import { sentenceOf } from "sentence";
 import { shape } from "sheet";
 
@@ -92,6 +92,8 @@ function lifelinesOf({ lifelines, signs }, before, ids, hues) {
 export class Story {
     #head;
     #list;
+    /** Says that a long run has more rows than the list. @type {HTMLElement} */
+    #omission = make("p", { class: "left-out", hidden: true });
     /** @type {HTMLElement} */
     #chain = make("div", { class: "chain" });
     /** @type {Map<string, { item: HTMLElement, button: HTMLElement, lines: SVGElement, words: HTMLElement, drawn: string }>} */
@@ -106,14 +108,17 @@ export class Story {
     constructor(element) {
         this.#head = make("div", { class: "numbers", "aria-hidden": "true" });
         this.#list = make("ol");
-        element.append(this.#head, make("div", { class: "rows" }, this.#list));
+        element.append(this.#head, make("div", { class: "rows" }, this.#list, this.#omission));
     }
 
     /**
-     * @param {{ outcomes: { rows: Row[], chain?: Chain | null }, servers: Stage["servers"], why?: Stage["why"] }} stage
+     * @param {{ outcomes: { rows: Row[], leftOut?: number, chain?: Chain | null }, servers: Stage["servers"], why?: Stage["why"] }} stage
      * @param {Hues} hues
      */
-    draw({ outcomes: { rows: told, chain }, servers, why }, hues) {
+    draw({ outcomes: { rows: told, leftOut = 0, chain }, servers, why }, hues) {
+        this.#omission.hidden = leftOut === 0;
+        say(this.#omission, `${leftOut} ${leftOut === 1 ? "row is" : "rows are"} left out. Go back in time to see all.`);
+
         // The open row keeps the words that the user has asked about, also at an earlier step.
         /** @type {Row[]} */
         const rows = told.map((row) =>

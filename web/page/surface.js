@@ -19,7 +19,7 @@ import { drawHeadline, drawPrompt, headlineOf } from "headline";
 import { drawHint, wantedVerb } from "hints";
 import { huesOf } from "hues";
 import { Inspector } from "inspector";
-import { layOutSlides, lookUp, printable } from "lab";
+import { endExcursion, layOutSlides, lookUp, openSearch, pickIslands, printable } from "lab";
 import { drawDrill } from "drill";
 import { drawMembers } from "members";
 import { openManual } from "manual";
@@ -33,12 +33,14 @@ import { allRules, switchOf } from "rules";
 import { textOf } from "sentence";
 import { slideOf } from "slide";
 import { openNotes } from "speaker";
-import { drawPlaces, drawSafety, drawSettings } from "status";
+import { drawPlaces, drawSafety, drawSettings, drawWayBack } from "status";
 import { Story } from "story";
 import { drawTable } from "table";
 import { TaskPanel } from "task";
+import { toggleTheme } from "theme";
 import { Timeline } from "timeline";
 import { drawVerbs } from "verbs";
+import { findExcursion } from "visits";
 
 const PAPER = "https://raft.github.io/raft.pdf";
 
@@ -50,8 +52,10 @@ const OPEN_PANEL = ".side > :is(.prompt:not(.bad), .editor, .verdict, .fields, .
 
 const MARKUP = `
 <header class="head">
-    <b>raft-play</b><nav class="places" aria-label="Places"></nav>
+    <b>raft-play</b><button data-page="back" class="way-back main" hidden></button><nav class="places" aria-label="Places"></nav>
     <div class="progress" hidden></div><span class="safety"></span><button data-do="y" class="share">Share</button>
+    <button data-page="search" class="search" aria-label="Search" title="Search">
+        <svg viewBox="0 0 16 16" aria-hidden="true"><circle cx="6.5" cy="6.5" r="4.5"/><path d="m10 10 4.5 4.5"/></svg></button>
 </header>
 <h2 class="slide-title" hidden></h2>
 <section class="stage pane" aria-label="Cluster" tabindex="-1" data-home>
@@ -122,7 +126,6 @@ export class Surface {
         this.element = element;
         this.#host = host;
         element.innerHTML = MARKUP;
-        document.documentElement.dataset.theme = matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
 
         this.#svg = /** @type {SVGSVGElement} */ (element.querySelector(".board svg"));
         this.#board = new Board(this.#svg);
@@ -131,7 +134,7 @@ export class Surface {
         this.#timeline = new Timeline(this.#find(".timeline"), host);
         this.#more = new More(this.#find(".more"), () => this.#redraw());
         this.#dialog = new Dialog(this.#find(".dialog"), host);
-        this.#branches = new Branches(this.#find(".branches"));
+        this.#branches = new Branches(this.#find(".branches"), () => this.#redraw());
         this.#course = new CoursePanel((selector) => this.#find(selector), host);
         this.#task = new TaskPanel(this.#find(".task"), host);
         this.#deck = new Deck(element, this.#find(".slide-title"), this.#find(".slide-text"));
@@ -232,10 +235,11 @@ export class Surface {
      */
     #do(words) {
         const { open, course } = this.#stage;
+        // These keys act on what an explanation or the editor shows. Any other window would take them.
+        const keysOfWindow = open?.why ? ["s", "y"] : isEditing(this.#stage) ? ["u", "U"] : [];
         this.#inputs += 1;
         this.#host.act((lab) => {
-            // What is open would take the keys.
-            if (open && words !== "Esc") {
+            if (open && words !== "Esc" && !keysOfWindow.includes(words)) {
                 perform(lab, "Esc");
             }
             if (course && words === "o") {
@@ -271,7 +275,6 @@ export class Surface {
      */
     #turn(page) {
         const wasOpen = this.#more.shows !== null;
-        const { dataset } = document.documentElement;
         this.#more.shows = null;
 
         if (page === "rules" || (page === "more" && !wasOpen)) {
@@ -283,7 +286,13 @@ export class Surface {
         } else if (page === "text") {
             this.#host.show("text");
         } else if (page === "theme") {
-            dataset.theme = dataset.theme === "dark" ? "light" : "dark";
+            toggleTheme();
+        } else if (page === "back") {
+            this.#endExcursion();
+        } else if (page === "search") {
+            this.#host.act(openSearch);
+        } else if (page === "islands") {
+            this.#host.act(pickIslands);
         } else if (page === "wide") {
             this.element.classList.toggle("wide");
         } else if (page === "print") {
@@ -296,6 +305,16 @@ export class Surface {
             this.#host.say("Your browser has blocked the window. Allow it to open, and try again.", 8000);
         }
         this.#redraw();
+    }
+
+    #endExcursion() {
+        const excursion = findExcursion();
+        if (this.#stage.excursionOrigin) {
+            this.#inputs += 1;
+            this.#host.act(endExcursion);
+        } else if (excursion) {
+            history.go(-excursion.distance);
+        }
     }
 
     #print() {
@@ -313,12 +332,12 @@ export class Surface {
      */
     #slideKey(key, ctrlKey) {
         const { slide, runs } = this.#stage;
-        if (!slide || runs) {
-            return false;
-        }
-        if (ctrlKey && key === "p") {
+        if (slide && ctrlKey && key === "p") {
             this.#print();
             return true;
+        }
+        if (!slide || runs) {
+            return false;
         }
 
         // The arrows belong to a clicker only in a presentation.
@@ -380,7 +399,7 @@ export class Surface {
     #ownKey(key) {
         /** @type {Record<string, (() => void) | false | undefined>} */
         const keys = {
-            "|": () => this.#do("p"),
+            "|": () => this.#turn("islands"),
             b: () => this.#turn("rules"),
             z: () => this.#turn("wide"),
             Enter: () => this.#turn("why"),
@@ -438,6 +457,7 @@ export class Surface {
         this.element.classList.toggle("explaining", stage.outcomes.chain !== null);
         this.element.classList.toggle("presenting", Boolean(note?.isLarge));
         drawPlaces(this.#find(".places"), stage);
+        drawWayBack(this.#find(".way-back"), stage.excursionOrigin ?? findExcursion()?.origin);
         drawSafety(this.#find(".safety"), stage);
 
         this.#find(".stage > h1").hidden = Boolean(course);
@@ -460,6 +480,7 @@ export class Surface {
         this.#drawMessages(stage);
 
         const hasPanels = stage.outcomes.chain !== null || this.element.querySelector(OPEN_PANEL) !== null;
+        this.element.classList.toggle("has-panels", hasPanels);
         this.#deck.draw(stage.slide, lab, { isPresented: Boolean(note?.isLarge), hasPanels });
         // The layout of a slide decides the size of the picture.
         this.#paintBoard();

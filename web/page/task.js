@@ -34,6 +34,7 @@ export class TaskPanel {
     /** What identifies the task and its variant. */
     #identity = "";
     #asksName = false;
+    #isPast = false;
     /** True if the last frame asked for the name of this task. */
     #hasAsked = false;
     /**
@@ -91,8 +92,8 @@ export class TaskPanel {
      */
     #run(field, command) {
         return this.#host.act((lab) => {
-            const message = lab.command(command);
-            const isRefused = lab.isError();
+            lab.command(command);
+            const [message, isRefused] = JSON.parse(lab.view()).toast ?? ["", false];
             this.#refusals.set(field, isRefused ? message : "");
             return !isRefused;
         });
@@ -127,10 +128,12 @@ export class TaskPanel {
         } else {
             this.#refusals.set("hand-in", "Correct the marked answer, or empty its field.");
         }
+        // The next frame draws a refusal below the button, where it can be out of view.
+        requestAnimationFrame(() => this.#element.lastElementChild?.scrollIntoView({ block: "nearest" }));
     }
 
     /** @param {Stage} stage */
-    draw({ task, title, end }) {
+    draw({ task, title, now, end }) {
         this.#element.hidden = !task;
         this.#task = task;
         const identity = task ? JSON.stringify([title, task.student, task.file]) : "";
@@ -146,6 +149,10 @@ export class TaskPanel {
             this.#remarks.clear();
             // A name starts the task again, so a student who has begun without one is not asked.
             this.#asksName = task.student === null && end === 0 && task.questions.every(({ answer }) => !answer);
+        }
+        if (this.#isPast !== now < end) {
+            this.#isPast = now < end;
+            this.#refusals.delete("hand-in");
         }
         show(this.#element, [task, this.#asksName, [...this.#refusals], [...this.#remarks]], () =>
             this.#asksName ? this.#nameForm() : this.#sheet(task),
@@ -229,6 +236,7 @@ export class TaskPanel {
             make("p", { class: "dim" }, `Used: ${used}`),
             make("p", {}, make("button", { class: "main", on: () => this.#handIn() }, "Hand in"), ` downloads ${file}`),
             this.#refusal("hand-in"),
+            make("p", {}, this.#isPast && this.#refusals.get("hand-in") ? make("button", { "data-do": "End" }, "Go to the end") : []),
         ];
     }
 

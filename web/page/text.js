@@ -99,6 +99,15 @@ function place(cursor) {
     }
 }
 
+/** The lab whose looks the style sheet has. Each lab numbers its looks from 0. */
+let paintedLab = null;
+
+function forgetLooks() {
+    while (looks.cssRules.length) {
+        looks.deleteRule(0);
+    }
+}
+
 let previous = "";
 
 /** Esc, then Tab leaves the page by keyboard. Tab alone is a key of the text screen. */
@@ -189,6 +198,10 @@ export const mountText = () => ({
     draw: (lab) => paint(JSON.parse(lab.rows())),
     key,
     show(lab) {
+        if (lab !== paintedLab) {
+            paintedLab = lab;
+            forgetLooks();
+        }
         lab.repaint();
         layOutSlides(lab, false);
         document.fonts.ready.then(() => {

@@ -23,7 +23,6 @@
 //! lab.addFile(name, text)    adds a file from the user's computer. Returns true if it is a lecture
 //! lab.openFile(name)         opens an added file: a save, a task or a lecture. Returns the message
 //! lab.saveAutomatically()    from now on, keeps the cluster in the browser after each action
-//! lab.changedRun()           the run as a save for `PageStartOptions::resume`, if the user has changed it
 //! lab.leave()                keeps the cluster in the browser, because the page may be closed
 //! lab.position()             the parts of the address that follow the screen, as JSON
 //! lab.isUnsaved()            true if closing the page would lose work
@@ -46,20 +45,24 @@
 mod browser;
 mod keys;
 mod paint;
+mod places;
+mod saves;
 mod search;
 mod slides;
 mod store;
+mod windows;
 
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use paint::PagePainter;
+use places::StoredScreen;
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::save::SavedRun;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::quiz;
 use raft_play_files::teaching::slides::{SlideAddress, is_markdown_lecture, unpack_lecture};
@@ -114,6 +117,9 @@ struct PageStartOptions {
     /// A save to open instead of all that: what the user had made of it before the page was loaded again.
     #[serde(default)]
     resume: Option<String>,
+    /// The place in a lecture, the course or a quiz from before the page was loaded again, as JSON.
+    #[serde(default)]
+    place: Option<String>,
     /// The scene and the note with which a lecture begins, from 1.
     #[serde(default)]
     from: Option<(usize, usize)>,
@@ -149,6 +155,11 @@ enum PageActionRequest {
         #[serde(rename = "isLesson", skip_serializing_if = "std::ops::Not::not")]
         is_markdown: bool,
     },
+    /// Copy a link to this page with these parameters.
+    Link {
+        /// Their names and values.
+        address: Vec<(&'static str, String)>,
+    },
     /// Save a text as a file on the user's computer.
     Download {
         /// Name of the file.
@@ -169,8 +180,8 @@ enum PageActionRequest {
     Navigate {
         /// Parameters of the new address.
         address: Vec<(&'static str, String)>,
-        /// The save with which the current entry resumes.
-        left: Option<String>,
+        /// What the current entry resumes with.
+        left: StoredScreen,
     },
     /// Show the notes of a lecture to the speaker.
     Speak {
@@ -184,10 +195,12 @@ const WORK_LIMIT: Duration = Duration::from_millis(12);
 /// Number of servers in a new cluster.
 const DEFAULT_NODE_COUNT: u64 = 5;
 
+type PageApp = App<NarratedWorld<KeyValue>>;
+
 /// The playground as a JavaScript class. The module documentation lists its methods.
 #[wasm_bindgen]
 pub struct Lab {
-    app: App<NarratedWorld<KeyValue>>,
+    app: PageApp,
     terminal: Terminal<TestBackend>,
     painter: PagePainter,
     help: Vec<KeyHint>,
@@ -195,6 +208,8 @@ pub struct Lab {
     last_tick: Option<Duration>,
     requests: PageActionRequests,
     uploads: UploadedFiles,
+    /// Why the lecture has not opened at the slide that its link names.
+    link_problem: Option<String>,
 }
 
 #[wasm_bindgen]
@@ -206,7 +221,7 @@ impl Lab {
         keymap::install(browser_key_overrides()?);
         let options: PageStartOptions = serde_json::from_str(options).map_err(|error| error.to_string())?;
         let opening = options.parse_opening()?;
-        let start_slide = options.find_start_slide(&opening);
+        let start_slide = options.find_start_slide();
 
         // The lab shares the request queue and the uploads with the app's store.
         let requests = PageActionRequests::default();
@@ -229,6 +244,8 @@ impl Lab {
                 Theme::Light => ThemeName::Light,
                 Theme::Dark => ThemeName::Dark,
             },
+            // A place that can't be read comes from another version. The address still names the step.
+            place: options.place.and_then(|json| serde_json::from_str(&json).ok()),
             ..Start::default()
         };
         let history: Option<Arc<dyn Slots>> = if options.embedded {
@@ -238,16 +255,14 @@ impl Lab {
         };
         let mut app =
             App::showing(opening, files, history, None, start).map_err(|error| error.to_string())?;
-        if let Some(slide) = start_slide {
-            app.show_slide(slide)?;
-        }
+        let link_problem = start_slide.and_then(|slide| slides::show_nearest_slide(&mut app, slide).err());
 
         // Set the limit first, because the search for `possible` needs it.
         app.limit_work(WORK_LIMIT, browser::CLOCK);
         if options.resume.is_none()
             && let Some(question) = options.possible
         {
-            app.show_possibility(question.parse()?);
+            app.show_possibility(&question)?;
             // Discard the navigation, because the URL already names this question.
             app.take_navigation();
         }
@@ -262,6 +277,7 @@ impl Lab {
             last_tick: None,
             requests,
             uploads,
+            link_problem,
         };
         lab.resize(options.columns, options.rows);
         Ok(lab)
@@ -293,7 +309,8 @@ impl Lab {
         is_lecture
     }
 
-    /// Opens a file from `addFile`, and returns the message that the screen shows.
+    /// Opens a file from `addFile`, and returns the message that the screen shows. A new version of the
+    /// open lecture continues at the current slide.
     #[wasm_bindgen(js_name = openFile)]
     pub fn open_file(&mut self, name: String) -> String {
         // Markdown is presented at once, so that the teacher can give its link to the class.
@@ -302,12 +319,20 @@ impl Lab {
             .borrow()
             .get(&name)
             .is_some_and(|text| is_markdown_lecture(&name, text));
+        let current_slide = slides::find_slide_of_open_lecture(&self.app, &name);
         let opening = if is_markdown_file {
             Opening::Lecture(name, (1, 1))
         } else {
             Opening::Name(name)
         };
+
         self.app.update(Action::Open(opening));
+        if let Some(slide) = current_slide
+            && !self.is_error()
+        {
+            // The edit can have removed that slide, which is no mistake.
+            let _ = slides::show_nearest_slide(&mut self.app, slide);
+        }
         self.message()
     }
 
@@ -321,12 +346,6 @@ impl Lab {
     #[wasm_bindgen(js_name = saveAutomatically)]
     pub fn save_automatically(&mut self) {
         self.app.save_automatically(browser::CLOCK);
-    }
-
-    /// Returns the run as a save, if the user has changed it.
-    #[wasm_bindgen(js_name = changedRun)]
-    pub fn changed_run(&mut self) -> Option<String> {
-        self.app.changed_run()?.text(BYTES_MAX).ok()
     }
 
     /// Returns the URL parameters that track what the screen shows, as JSON.
@@ -558,10 +577,9 @@ impl Lab {
     #[wasm_bindgen(js_name = takeRequest)]
     pub fn take_request(&mut self) -> Option<String> {
         if let Some(navigation) = self.app.take_navigation() {
-            let left = navigation.left.and_then(|run| run.text(BYTES_MAX).ok());
             return Some(to_json(&PageActionRequest::Navigate {
                 address: navigation.address,
-                left,
+                left: navigation.left.into(),
             }));
         }
 
@@ -583,6 +601,7 @@ impl Lab {
                 let is_markdown = unpack_lecture(&code).is_some();
                 Some(to_json(&PageActionRequest::Copy { code, is_markdown }))
             }
+            AppRequest::CopyLink(address) => Some(to_json(&PageActionRequest::Link { address })),
             AppRequest::Repaint => {
                 self.repaint();
                 None
@@ -597,15 +616,9 @@ impl Lab {
 const SIDE_MAX: u16 = 500;
 
 impl PageStartOptions {
-    /// Returns the slide to go to after opening, unless `opening` already leads there.
-    fn find_start_slide(&self, opening: &Opening) -> Option<SlideAddress> {
-        let needs_jump = match opening {
-            // A lecture opens at `from` by itself, but does not play that note.
-            Opening::Lecture(..) => self.played,
-            Opening::Code(_) => true,
-            _ => false,
-        };
-        if !needs_jump {
+    /// Returns the slide to go to after a lecture has opened.
+    fn find_start_slide(&self) -> Option<SlideAddress> {
+        if self.resume.is_some() {
             return None;
         }
 
@@ -632,7 +645,7 @@ impl PageStartOptions {
             "scene" => Opening::Name(value.to_owned()),
             "task" => Opening::Name(format!("task {value}")),
             "share" => Opening::Code(value.to_owned()),
-            "lecture" => Opening::Lecture(value.to_owned(), self.from.unwrap_or((1, 1))),
+            "lecture" => Opening::Lecture(value.to_owned(), (1, 1)),
             "learn" if value.is_empty() => Opening::Course(None),
             "learn" => Opening::Course(Some(value.to_owned())),
             "quiz" if value.is_empty() => Opening::Quiz(None, quiz::EXERCISES),

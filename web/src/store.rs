@@ -7,10 +7,12 @@ use std::rc::Rc;
 
 use raft_play_files::digest::digest;
 use raft_play_files::save::overview::description_of;
+use raft_play_files::save::script::Script;
 use raft_play_files::save::{self, DocumentError, Overwrite, SaveError, SaveFolders, SavedRun, UNFINISHED};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::lookup::find_included;
 use raft_play_files::teaching::slides::{PictureError, data_in, is_markdown_lecture};
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
@@ -35,6 +37,8 @@ const FILE_DIALOG_ROW: &str = "(file)";
 /// `open file` shows that dialog too, unless a save or an upload has this name.
 const FILE_DIALOG_WORD: &str = "file";
 const EXTENSION: &str = "ron";
+/// Follows the name of a user's save if an included scene, task or lecture has the same name.
+const OWN_MARK: &str = " (yours)";
 
 /// Requests to the page, oldest first.
 pub type PageActionRequests = Rc<RefCell<VecDeque<PageActionRequest>>>;
@@ -88,7 +92,7 @@ impl BrowserStore {
             let description = description_of(&text, &name, self.machine_vtable());
             let title = description.unwrap_or_else(|error| error.to_string());
             rows.push(OpenRow {
-                name,
+                name: format_row_name(&name),
                 title,
                 origin: origin.to_owned(),
             });
@@ -122,15 +126,13 @@ impl Store for BrowserStore {
         rows
     }
 
-    /// Loads an upload, or else a save in the browser, or else a built-in scene.
+    /// Loads an upload, a save in the browser, or a built-in scene.
     fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
         if self.means_file_dialog(name) {
             return Err("Enter shows the files of this computer".to_owned());
         }
 
-        let text = self
-            .read_upload(name)
-            .or_else(|| browser::read_item(&storage_key_for_save(name)));
+        let text = self.read_upload(name).or_else(|| read_save_of_row(name));
         let run = match text {
             Some(text) => SavedRun::parse(&text, name, MachineVtable::key_value()),
             None if Path::new(name).extension().is_some() => {
@@ -154,6 +156,10 @@ impl Store for BrowserStore {
     fn task(&self, name: &str) -> Option<TaskText> {
         let text = self.read_upload(name).filter(|text| homework::is_task(text))?;
         Some(TaskText::of(text, name))
+    }
+
+    fn script(&self, path: &Path) -> Option<Script> {
+        Script::parse(&self.read_upload(path.to_str()?)?).ok()
     }
 
     /// Parses the uploaded file with this name, if it is a lecture.
@@ -195,6 +201,7 @@ impl Store for BrowserStore {
             return None;
         }
 
+        let name = strip_own_mark(name);
         let text = browser::read_item(&storage_key_for_save(name))?;
         Some((name.to_owned(), digest(&text)))
     }
@@ -243,7 +250,7 @@ impl Store for BrowserStore {
 
         write_save(name, &text).map_err(Refusal::Failed)?;
         record_save_date(name);
-        Ok(PathBuf::from(name))
+        Ok(PathBuf::from(format_row_name(name)))
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
@@ -403,12 +410,41 @@ fn record_save_date(name: &str) {
     browser::write_item(SAVE_DATES_KEY, &lines.join("\n"));
 }
 
-fn storage_key_for_save(name: &str) -> String {
+/// True if the name opens something that every copy of the page has. Links rely on that.
+fn is_included_name(name: &str) -> bool {
+    save::shipped_names().any(|scene| scene == name) || find_included(name).is_some()
+}
+
+/// Returns the name under which the list of scenes shows and opens a save.
+fn format_row_name(save_name: &str) -> String {
+    let mark = if is_included_name(save_name) { OWN_MARK } else { "" };
+    format!("{save_name}{mark}")
+}
+
+/// The inverse of [`format_row_name`].
+pub(crate) fn strip_own_mark(row_name: &str) -> &str {
+    row_name.strip_suffix(OWN_MARK).unwrap_or(row_name)
+}
+
+fn read_save_of_row(row_name: &str) -> Option<String> {
+    if is_included_name(row_name) {
+        return None;
+    }
+    browser::read_item(&storage_key_for_save(strip_own_mark(row_name)))
+}
+
+/// Returns the name and the text of the save in this row, unless it is an automatic one.
+pub(crate) fn find_named_save(row_name: &str) -> Option<(&str, String)> {
+    let text = read_save_of_row(row_name).filter(|_| !is_automatic_save(row_name))?;
+    Some((strip_own_mark(row_name), text))
+}
+
+pub(crate) fn storage_key_for_save(name: &str) -> String {
     format!("{SAVE_KEY_PREFIX}{name}")
 }
 
 /// Writes a save to `localStorage`. The error is a message for the user.
-fn write_save(name: &str, text: &str) -> Result<(), String> {
+pub(crate) fn write_save(name: &str, text: &str) -> Result<(), String> {
     let is_written = browser::write_item(&storage_key_for_save(name), text);
     if is_written {
         Ok(())

@@ -162,6 +162,19 @@ class Person {
         return this.frame();
     }
 
+    /** Loads the page again. */
+    async reloads() {
+        await this.page.reload();
+        await this.page.waitForSelector("html[data-ready]");
+        return this.frame();
+    }
+
+    /** Clicks the first visible button with this name. */
+    async clicks(name) {
+        await this.page.getByRole("button", { name }).first().click();
+        return this.frame();
+    }
+
     /** Waits until the page has drawn the last input. */
     async frame() {
         await this.page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));

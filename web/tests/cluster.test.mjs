@@ -118,7 +118,7 @@ test("a note that was begun by hand is played to its answer", async () => {
     await note.getByRole("button", { name: "Timer of S5" }).click();
     assert.equal(await note.getByRole("button", { name: "Next" }).count(), 0);
     await note.getByRole("button", { name: "Answer" }).click();
-    const { servers } = await person.until(({ note }) => note.number === 3);
+    const { servers } = await person.until(({ note }) => note.text.includes("Yes."));
     assert.equal(servers[4].role, "leader");
     await person.leaves();
 });
@@ -189,6 +189,7 @@ test("a picture does not say how many votes are needed while a note asks for it"
         await page.locator(".note").getByText(question).waitFor();
         assert.equal(await needs.count(), 0);
         await page.getByRole("button", { name: "Answer" }).click();
+        await page.getByRole("button", { name: "Next ›" }).click();
     }
     await person.until(({ note }) => note.number === 3);
     await person.leaves();
@@ -293,7 +294,7 @@ test("islands are made by taps, and healed again", async () => {
     await person.until(leads);
     await person.chooses("Move servers between groups");
     const { partition } = await person.until(({ partition }) => partition.length === 2);
-    const cut = page.getByRole("region", { name: "Question" }).getByRole("button", { name: "Cut off" });
+    const cut = page.getByRole("region", { name: "Question" }).getByRole("button", { name: "Apply" });
     const tap = (id) => page.getByRole("button", { name: new RegExp(`^S${id}, `) }).tap();
     // The leader is alone on its island, and comes back.
     await tap(partition[0][0]);

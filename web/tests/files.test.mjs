@@ -13,7 +13,7 @@ test("a friend sees the moment of the link, with the same headline", async () =>
     await click("Answer");
     await click("Next ›");
     await person.lab((lab) => ["fire-timer 5", "run"].forEach((words) => lab.command(words)));
-    await person.until(({ note, runs }) => note.number > 2 && !runs);
+    await person.until(({ note, runs }) => note.text.includes("Yes.") && !runs);
     await click("Share");
     await person.page.waitForSelector("#says:text('Link copied')");
     const link = await person.page.evaluate(() => navigator.clipboard.readText());

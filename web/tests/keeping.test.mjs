@@ -10,11 +10,6 @@ const hash = (person) => person.lab((lab) => lab.traceHash());
 const stored = async ({ page }, name) =>
     (await page.waitForFunction((name) => localStorage.getItem(`raft-play/saves/${name}`), name)).jsonValue();
 
-async function reload({ page }) {
-    await page.reload();
-    await page.waitForSelector("html[data-ready]");
-}
-
 test("two reloads keep the cluster and its past", async () => {
     const person = await open("#seed=42");
     await person.until(({ servers }) => servers.some(({ role }) => role === "leader"));
@@ -22,8 +17,8 @@ test("two reloads keep the cluster and its past", async () => {
     const before = await hash(person);
     await run(person, "crash 2");
     const after = await hash(person);
-    await reload(person);
-    await reload(person);
+    await person.reloads();
+    await person.reloads();
     assert.equal(await hash(person), after);
     await run(person, "undo");
     assert.equal(await hash(person), before);
@@ -66,7 +61,7 @@ test("an untouched tab leaves the automatic save alone", async () => {
     const last = await stored(person, "last");
     assert.match(last, /Crash\(2\)/);
     const other = await visit(person.page.context(), "");
-    await reload(other);
+    await other.reloads();
     assert.equal(await stored(other, "last"), last);
     await person.leaves();
 });

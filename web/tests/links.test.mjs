@@ -110,10 +110,10 @@ test("in a sandbox, dialogs and “Share” work", async () => {
     await slide.getByRole("button", { name: "Share" }).click();
     await slide.locator("#says").getByText("Link copied").waitFor();
     await page.evaluate(() => focus());
-    assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^http[^?]*#share=rp1\./);
+    assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^http[^?]*#scene=figure-8$/);
     // A browser that refuses both ways to copy.
     await slide.locator("body").evaluate(() => (document.execCommand = () => false));
     await slide.getByRole("button", { name: "Share" }).click();
-    assert.match(await slide.getByRole("textbox", { name: "Link" }).inputValue(), /#share=rp1\./);
+    assert.match(await slide.getByRole("textbox", { name: "Link" }).inputValue(), /#scene=figure-8$/);
     await context.close();
 });

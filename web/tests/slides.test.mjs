@@ -306,9 +306,8 @@ test("“Raft on one page” is printed on the last sheet, and alone", async () 
     assert.deepEqual(await summary.locator("h2:visible").allTextContents(), ["Raft on one page"]);
     assert.equal(await summary.evaluate((element) => getComputedStyle(element).breakBefore), "page");
 
-    const withSummary = await countBoth();
-    await summary.evaluate((element) => element.remove());
-    assert.deepEqual(await countBoth(), withSummary.map((sheets) => sheets - 1));
+    await summary.evaluate((element) => element.parentElement.replaceChildren(element));
+    assert.deepEqual(await countBoth(), [1, 1]);
     await person.leaves();
 });
 

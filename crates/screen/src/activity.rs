@@ -4,7 +4,7 @@
 //! |---|---|---|---|---|
 //! | `PgDn` | plays the note | turns the note | next position | next step |
 //! | "Can this happen?" | unless a note asks | no | unless a note asks | no |
-//! | after another cluster | ends | ends | goes on at `PgDn` | ends |
+//! | after another cluster | ends | ends | waits at its slide | ends |
 //!
 //! In all of them, the user's own work is saved, and what a script plays is not.
 
@@ -13,6 +13,7 @@ pub(crate) mod free;
 pub(crate) mod lecture;
 pub(crate) mod notes;
 mod pace;
+pub(crate) mod place;
 pub(crate) mod playback;
 pub(crate) mod task;
 
@@ -34,6 +35,7 @@ use crate::store::markdown::OpenMarkdownLecture;
 use crate::workspace::Workspace;
 
 /// What the user is doing. It decides which note comes next, and who controls the cluster.
+#[derive(Clone)]
 pub(crate) enum UserActivity {
     Free(Box<FreePlay>),
     Task(Box<TaskActivity>),
@@ -171,17 +173,6 @@ impl UserActivity {
         cx: &mut Workspace<W>,
         direction: TimeDirection,
     ) {
-        if let Self::Free(free) = self
-            && free.should_resume_lecture(&cx.view, direction)
-        {
-            // The lecture replaces the user's cluster, so that cluster must be saved first.
-            if let Err(error) = cx.save_before_opening() {
-                cx.show_error(error);
-                return;
-            }
-            *self = free.lecture.take().map(Self::Lecture).unwrap_or_default();
-        }
-
         match self {
             Self::Free(free) => free.go_to_adjacent_note(cx, direction),
             Self::Task(task) => notes::turn_note(&task.guide, cx, direction),
@@ -270,7 +261,7 @@ impl UserActivity {
 
     /// True if the cluster began with logs that the user typed or edited.
     pub(crate) fn has_typed_logs(&self) -> bool {
-        matches!(self, Self::Free(free) if free.has_typed_logs)
+        matches!(self, Self::Free(free) if free.typed_logs.is_some())
     }
 
     /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.

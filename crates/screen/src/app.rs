@@ -28,10 +28,11 @@ use raft_simulator::playground::ClusterView;
 pub(crate) use self::activity_info::ActivityInfo;
 use self::handlers::saving;
 use self::keys::PendingKeys;
-pub use self::navigator::Navigation;
 use self::navigator::Navigator;
+pub use self::navigator::{Navigation, ScreenToResume};
 use self::pointer::MousePressTarget;
 use self::windows::InputHistories;
+pub use crate::activity::place::ActivityPlace;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Playable;
@@ -75,6 +76,8 @@ pub struct Start {
     pub ascii: bool,
     /// How messages are animated.
     pub motion: Motion,
+    /// The place at which a lecture, the course or a quiz continues.
+    pub place: Option<ActivityPlace>,
 }
 
 impl<W: Playable> App<W> {

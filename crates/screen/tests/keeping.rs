@@ -300,8 +300,7 @@ fn a_lecture_saves_the_lecturer_s_actions_and_not_its_scenes() {
     assert!(home.any_save_contains("x=mine"));
     user.send_command("open figure-7")
         .send_command("crash 6")
-        .press("PgDn")
-        .press("PgDn");
+        .press("PgUp");
     assert_eq!(
         user.app.frame_input().view.title.as_deref(),
         Some("Elections and commits")

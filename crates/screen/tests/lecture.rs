@@ -431,13 +431,13 @@ fn a_lecture_can_be_continued_at_any_note() {
     assert!(
         errors[0]
             .as_ref()
-            .is_some_and(|error| error.contains("has 2 scenes")),
+            .is_some_and(|error| error.contains("ends with part 2")),
         "{errors:?}"
     );
     assert!(
         errors[1]
             .as_ref()
-            .is_some_and(|error| error.contains("has 5 notes")),
+            .is_some_and(|error| error.contains("has 5 slides")),
         "{errors:?}"
     );
 }

@@ -529,7 +529,7 @@ fn only_an_unaided_win_in_the_fewest_moves_gets_a_star() {
         .assert_shows(&["This is one solution"]);
     play_moves(learner.press("u"), "c1")
         .press("o")
-        .assert_shows(&["✓ Three copies"]);
+        .assert_shows(&["○ Three copies"]);
 
     play_moves(learner.press("Enter"), "n1 p1 n1 c1").assert_shows(&["You won in 4 moves"]);
     learner

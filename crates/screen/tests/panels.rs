@@ -77,7 +77,8 @@ fn a_hidden_answer_hides_values_and_what_the_client_was_told() {
     learner
         .send_command("open lost-entry")
         .send_command("propose 1 x=1")
-        .run_frames(6);
+        .run_frames(6)
+        .press("PgDn");
     assert!(learner.app.frame_input().view.notes.hide_answer());
     assert!(learner.card_values().is_empty());
     learner.assert_shows(&["client x=1 → S1: ?"]);

@@ -7,6 +7,8 @@ mod course;
 #[cfg(feature = "terminal")]
 mod drill;
 #[cfg(feature = "terminal")]
+mod excursions;
+#[cfg(feature = "terminal")]
 mod keeping;
 #[cfg(feature = "terminal")]
 #[path = "common/learner.rs"]

@@ -97,6 +97,15 @@ impl Condition {
             .map(|claim| claim.fact.without_tense())
     }
 
+    /// True if the condition names a command or a value, as `entry x=7 committed` and `x is 7 at S2` do.
+    pub fn names_value(&self) -> bool {
+        self.facts().any(|fact| {
+            matches!(fact, Fact::Entry(..) | Fact::Value { .. }) && to_index_predicate(fact).is_none()
+        }) || self
+            .predicates()
+            .any(|predicate| matches!(predicate, ClusterPredicate::EntryEverywhere(_)))
+    }
+
     fn predicates(&self) -> impl Iterator<Item = &ClusterPredicate> {
         self.predicate_claims
             .iter()

@@ -26,7 +26,7 @@ use std::path::Path;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 
-pub use self::numbers::note_position;
+pub use self::numbers::{note_link_number, note_position};
 use crate::included;
 use crate::lesson::{LectureNote, SceneNote, deserialize_text_or_fields};
 use crate::save::document::{DocumentKind, path_named};

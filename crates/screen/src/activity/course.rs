@@ -8,6 +8,7 @@ mod level;
 mod lists;
 mod marks;
 mod panel;
+mod place;
 pub(crate) mod shown;
 mod tools;
 
@@ -22,6 +23,7 @@ use raft_play_files::teaching::slides::LecturePart;
 use raft_play_files::teaching::without::Counterexample;
 
 use self::lists::CourseListKind;
+pub(super) use self::place::CoursePlace;
 pub(crate) use self::tools::restore_default_rules_and_timers;
 use super::lecture::LectureActivity;
 use super::playback::{ScenePlayback, SlidePosition};
@@ -36,6 +38,7 @@ use crate::state::view::{Pace, Selection};
 use crate::workspace::Workspace;
 
 /// The learner's state in the course, a quiz or a story.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 #[derive(Clone, Debug)]
 pub(crate) struct CourseActivity {
     pub(super) playback: ScenePlayback<Course>,
@@ -45,6 +48,9 @@ pub(crate) struct CourseActivity {
     /// Index of the chapter that a search has opened. The learner's stored position does not change
     /// until they go beyond that chapter, or use the map.
     pub(crate) searched_chapter: Option<usize>,
+    /// True if a link has led past a question or a task of this chapter. It then doesn't count as
+    /// finished.
+    has_skipped_work: bool,
     /// Indices of the chapter and the step that the following fields belong to.
     tracked_step: Option<(usize, usize)>,
     /// Index of the choice that the learner has predicted.
@@ -136,7 +142,15 @@ impl CourseActivity {
         }
         cx.view.presents = false;
 
+        let (chapter_index, step_index) = start;
+        let continues_progress = progress
+            .as_ref()
+            .is_ok_and(|progress| progress.place(&course) == (chapter_index + 1, step_index + 1));
+        let earlier_steps = &course.chapters[chapter_index].steps[..step_index];
+        let has_work = |step: &CourseStep| step.task.is_some() || !step.choices.is_empty();
+
         Self {
+            has_skipped_work: !continues_progress && earlier_steps.iter().any(has_work),
             should_store_progress: matches!(kind, CourseActivityKind::Course) && progress.is_ok(),
             playback: ScenePlayback::begin(cx, course, parts, start),
             kind,
@@ -186,12 +200,13 @@ impl CourseActivity {
         self.searched_chapter.is_some() && !self.attempt.as_ref().is_some_and(has_moves)
     }
 
-    /// Skips to the end of the step that is playing. Playback could not resume in the middle of a
-    /// step after another cluster was shown.
+    /// Skips to the end of the step or the turn that is playing. Neither could resume in its middle
+    /// after another cluster was shown.
     pub(crate) fn skip_to_step_end<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if self.playback.is_playing() {
             self.playback.skip_to_end_of_note(cx);
         }
+        self.skip_running_turns(cx);
     }
 
     fn is_course(&self) -> bool {
@@ -555,9 +570,9 @@ impl CourseActivity {
     pub(super) fn refresh_step_and_panel<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let current_step = Some((self.playback.position.scene, self.playback.position.note));
         if self.tracked_step != current_step {
-            self.tracked_step = current_step;
             self.enter_step(cx);
         }
+        self.record_finished_chapter(cx);
 
         let has_deviated = self.has_deviated_from_step(cx);
         if self.is_awaiting_first_command() && !has_deviated {
@@ -581,6 +596,8 @@ impl CourseActivity {
         let chapter_index = self.playback.position.scene;
         let step_number = self.playback.position.note + 1;
 
+        self.tracked_step = Some((chapter_index, self.playback.position.note));
+        self.has_skipped_work &= step_number > 1;
         self.prediction = None;
         self.shows_hint = false;
         self.hinted_win = None;
@@ -603,6 +620,32 @@ impl CourseActivity {
         if self.searched_chapter.is_none() {
             let chapter = &self.playback.source.chapters[chapter_index];
             self.progress.reach(chapter, step_number);
+            self.store_progress(cx);
+        }
+    }
+
+    /// Stores that the chapter of a lesson is finished, once the learner has done its last step. A level
+    /// is finished by its win.
+    fn record_finished_chapter<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+        let is_own_work = self.searched_chapter.is_none() && !self.has_skipped_work;
+        if !is_own_work || self.attempt.is_some() || !self.is_at_chapter_end() {
+            return;
+        }
+
+        // The last chapter of a lesson stands for all of it, so it needs the others.
+        let chapter_index = self.playback.position.scene;
+        let needed_chapters = match self.current_lesson() {
+            Some(lesson) if self.is_last_chapter() => {
+                &self.course().chapters[lesson.chapters.start..chapter_index]
+            }
+            Some(_) | None => &[],
+        };
+        if !needed_chapters.iter().all(|chapter| self.has_finished(chapter)) {
+            return;
+        }
+
+        let is_new = self.progress.finished.insert(self.current_chapter().name.clone());
+        if is_new {
             self.store_progress(cx);
         }
     }

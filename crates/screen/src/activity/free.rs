@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use raft_play_files::lesson::{Guide, SceneNote};
+use raft_play_files::teaching::possible::State;
 use raft_simulator::playground::BranchId;
 
 use super::lecture::LectureActivity;
@@ -15,15 +16,16 @@ use crate::state::overlay::Mode;
 use crate::state::view::{Notes, View};
 use crate::workspace::Workspace;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct FreePlay {
     /// The hints for a user's first cluster. They are shown as its notes.
     pub(crate) first_steps: Option<FirstSteps>,
     pub(crate) playback: NotePlayback,
     /// The lecture that the user has interrupted to look at this cluster.
     pub(crate) lecture: Option<Box<LectureActivity>>,
-    /// True if the cluster began with logs that the user typed or edited.
-    pub(crate) has_typed_logs: bool,
+    /// The logs with which the cluster began, if the user typed or edited them. Unlike the cluster, they
+    /// say which logs are unknown.
+    pub(crate) typed_logs: Option<State>,
     /// True if the whole cluster is the run of an answer to "Can this happen?".
     pub(crate) is_answer: bool,
     answers: Vec<AnswerBranch>,
@@ -31,6 +33,7 @@ pub(crate) struct FreePlay {
 }
 
 /// A branch of the run that answers "Can this happen?", with the notes that explain it.
+#[derive(Clone)]
 struct AnswerBranch {
     branch: BranchId,
     notes: Notes,
@@ -38,6 +41,7 @@ struct AnswerBranch {
 }
 
 /// The answer whose notes are on the screen.
+#[derive(Clone)]
 struct ShownAnswer {
     /// Index into `FreePlay::answers`.
     index: usize,
@@ -47,27 +51,33 @@ struct ShownAnswer {
 }
 
 impl FreePlay {
-    /// True if turning the notes by `direction` returns to the interrupted lecture. What the current note
-    /// offers comes first, and so do the remaining notes of an answer to "Can this happen?".
+    /// True if turning the notes by `direction` returns to the interrupted lecture. The cluster's own
+    /// notes come first.
     pub(super) fn should_resume_lecture(&self, view: &View, direction: TimeDirection) -> bool {
-        let is_answer = self.is_answer || self.shown_answer.is_some();
-        let has_more_to_show = self.playback.is_playing()
-            || view.offers_to_play_note()
-            || (is_answer && notes::can_go_forward(&view.notes));
+        let notes = &view.notes;
+        let has_more_notes = match direction {
+            TimeDirection::Forward => notes::can_go_forward(notes),
+            TimeDirection::Back => notes.current > 0 || notes.is_answered,
+        };
 
-        let stays_in_notes = direction == TimeDirection::Forward && !view.notes.hidden && has_more_to_show;
+        let stays_in_notes = !notes.hidden && (self.playback.is_playing() || has_more_notes);
         self.lecture.is_some() && !stays_in_notes
     }
 
     /// Returns what `PgDn` does next, if a lecture is interrupted.
     pub(super) fn next_page_down_effect(&self, view: &View) -> Option<NextTurn> {
-        let lecture = self.lecture.as_ref()?;
+        self.lecture.as_ref()?;
 
         if self.should_resume_lecture(view, TimeDirection::Forward) {
-            Some(lecture.playback.next_page_down_action())
+            Some(NextTurn::Lecture)
         } else {
             self.next_turn_of_notes(view)
         }
+    }
+
+    /// True if the screen shows the branch of an answer to "Can this happen?".
+    pub(crate) const fn shows_answer_branch(&self) -> bool {
+        self.shown_answer.is_some()
     }
 
     /// Returns what `PgDn` does with this cluster's own notes, or `None` if they are over.

@@ -6,7 +6,11 @@ mod showing;
 use std::time::Duration;
 
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
-use raft_play_files::teaching::slides::{AuthorFinding, SlideAddress, SlideContentProblem};
+use raft_play_files::teaching::lookup::{Included, find_included};
+use raft_play_files::teaching::slides::{
+    AuthorFinding, SlideAddress, SlideContentProblem, find_included_lecture_text,
+};
+use serde::{Deserialize, Serialize};
 
 use self::editing::WatchedFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
@@ -42,6 +46,13 @@ pub(crate) struct LectureActivity {
     /// The student's latest answer to a multiple-choice question.
     chosen_answer: Option<ChosenAnswer>,
     pub(super) pace: SlidePace,
+}
+
+/// The fields of [`LectureActivity`] that the address of a slide doesn't name.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct LecturePlace {
+    elapsed: Option<Duration>,
+    chosen_answer: Option<ChosenAnswer>,
 }
 
 impl LectureActivity {
@@ -110,6 +121,37 @@ impl LectureActivity {
         cx.prolong_toast();
     }
 
+    pub(super) const fn capture_place(&self) -> LecturePlace {
+        LecturePlace {
+            elapsed: self.elapsed,
+            chosen_answer: self.chosen_answer,
+        }
+    }
+
+    pub(super) fn restore_place<W: Playable>(&mut self, cx: &mut Workspace<W>, place: LecturePlace) {
+        self.elapsed = place.elapsed;
+        self.chosen_answer = place.chosen_answer;
+        self.rebuild_shown_slide();
+        self.send_speaker_notes(cx);
+    }
+
+    /// Returns e.g. `slide 3.2`.
+    pub(crate) fn describe_place(&self) -> String {
+        format!("slide {}", self.shown_slide.label)
+    }
+
+    /// True if every copy of the program has this lecture under its name.
+    pub(crate) fn is_included<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+        let name = &self.playback.source.name;
+        match &self.markdown {
+            Some(markdown) => find_included_lecture_text(name) == Some(&markdown.text),
+            None => {
+                matches!(find_included(name), Some(Included::SceneList))
+                    && cx.files.load_lecture(name).is_none()
+            }
+        }
+    }
+
     /// Returns the current position in the form that links use.
     pub(crate) fn slide_address(&self) -> SlideAddress {
         self.playback.slide_address()
@@ -135,7 +177,8 @@ impl LectureActivity {
         playback.restore_position(cx, target).map_err(FileError::Replay)?;
         cx.view.toast = toast;
 
-        self.chosen_answer = None;
+        self.chosen_answer
+            .take_if(|answer| answer.question_position == target);
         self.rebuild_shown_slide();
         self.send_speaker_notes(cx);
         Ok(())
@@ -173,6 +216,7 @@ impl LectureActivity {
         if let Err(error) = self.playback.restore_position(cx, self.playback.position) {
             cx.show_error(error);
         }
+        self.send_speaker_notes(cx);
     }
 
     pub(crate) const fn markdown(&self) -> Option<&OpenMarkdownLecture> {
@@ -268,7 +312,7 @@ impl LectureActivity {
     }
 
     /// Updates the speaker notes in the other window.
-    fn send_speaker_notes<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn send_speaker_notes<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if self.is_self_study() {
             return;
         }

@@ -45,7 +45,7 @@ pub(super) fn advance_note_if_condition_met<W: Playable>(
         cx.session.cluster(),
         cx.session.commands(),
     );
-    if !is_condition_met {
+    if !is_condition_met || notes.is_answered {
         return false;
     }
     playback::turn_past_step(notes);
@@ -62,7 +62,11 @@ pub(super) fn advance_note_if_condition_met<W: Playable>(
 fn announce_next_note<W: Playable>(cx: &mut Workspace<W>) {
     // Letting time run could change what the note describes, or give its answer away. But in a task,
     // the notes play nothing.
-    if cx.view.assignment.is_some() {
+    let notes = &cx.view.notes;
+    if notes.show_result() {
+        let next_key = cx.toast_state.key_or_command_for("notes on");
+        cx.show_notice_with_keys(format!("This is the result. {next_key} continues"), "");
+    } else if cx.view.assignment.is_some() {
         let run_key = cx.toast_state.key_or_command_for("run");
         cx.show_notice_with_keys(
             format!("Next note. {run_key} continues"),
@@ -89,13 +93,13 @@ pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, direc
         return;
     }
 
-    let position_before = (notes.current, notes.is_answered);
+    let (previous_index, was_answered) = (notes.current, notes.is_answered);
     notes.turn(direction);
-    let has_turned = (notes.current, notes.is_answered) != position_before;
+    let has_turned = (notes.current, notes.is_answered) != (previous_index, was_answered);
 
     if !has_turned {
         show_end_of_notes_notice(cx, direction);
-    } else if direction == TimeDirection::Forward && guide.is_waiting() {
+    } else if direction == TimeDirection::Forward && guide.is_waiting() && !was_answered {
         let back_key = cx.toast_state.key_or_command_for("notes back");
         cx.show_notice_with_keys(
             format!("Skipped. What the next note describes may not have happened. {back_key} returns"),

@@ -97,6 +97,8 @@ pub enum NextTurn {
     Note,
     /// Opens the next scene.
     Scene,
+    /// Returns from another cluster to the slide at which the lecture was interrupted.
+    Lecture,
     /// Nothing, because the lecture ends here.
     End,
 }

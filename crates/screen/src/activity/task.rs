@@ -6,16 +6,18 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
 
 use super::notes;
-use crate::cluster::session::Playable;
+use crate::cluster::session::{Playable, TimelinePoint};
 use crate::state::view::{Overlay, Pace};
 use crate::workspace::Workspace;
 
 /// Wall time between two gradings while time runs. Each grading replays the whole run.
 const GRADING_INTERVAL: Duration = Duration::from_secs(1);
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct TaskActivity {
     pub(super) guide: Guide,
+    /// The moment of the past at which the user was asked whether to hand in an incomplete run.
+    pub(crate) refused_hand_in_at: Option<TimelinePoint>,
     last_graded: Option<GradedState>,
     /// Wall time since the last grading.
     time_since_grading: Duration,

@@ -25,6 +25,10 @@ pub(crate) struct ActivityInfo {
     verdict: Option<CanThisHappenVerdict>,
     /// The effect of `PgDn` on the notes of a scene. `None` after the last step, and outside of scenes.
     note_turn: Option<NextTurn>,
+    /// The place at which the current excursion has begun, e.g. `slide 3.2`.
+    excursion_origin: Option<String>,
+    /// True if the run is the answer to "Can this happen?".
+    shows_answer: bool,
     /// True if the open dialog is the list of all keys.
     shows_keys: bool,
     /// True if the open dialog shows the earlier name of a save, which typing replaces.
@@ -53,6 +57,8 @@ impl ActivityInfo {
                 UserActivity::Free(free) => free.next_turn_of_notes(&cx.view),
                 _ => None,
             },
+            excursion_origin: app.navigator.describe_excursion_origin(),
+            shows_answer: matches!(activity, UserActivity::Free(free) if free.is_answer || free.shows_answer_branch()),
             shows_keys: cx.view.mode() == Mode::Help && cx.view.search().is_none(),
             offers_name: matches!(&cx.view.overlay, Some(Overlay::Save(dialog)) if dialog.is_name_offered),
         }

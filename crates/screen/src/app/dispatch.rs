@@ -122,6 +122,7 @@ impl<W: Playable> App<W> {
             Action::Undo => navigator.undo_last_step(cx),
             Action::Redo if navigator.can_redo_edit(cx) => navigator.redo_edit(cx),
             Action::Redo => travel::redo_command(cx),
+            Action::EndExcursion => navigator.end_excursion(cx),
             Action::Branch(name) => travel::switch_to_branch(cx, &name),
             Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.cluster().now),
             Action::Slower => time::change_speed(cx, TimeDirection::Back),
@@ -138,6 +139,9 @@ impl<W: Playable> App<W> {
             }
             Action::DoAll(commands) => self.execute_commands_as_one_undo_step(commands),
             Action::EndFaults => self.end_all_faults(),
+            Action::ProposeNext if homework::needs_chosen_value(cx) => {
+                routing::open_overlay(cx, &mut self.input_histories, DialogKind::Propose);
+            }
             Action::ProposeNext => commands::propose_next_value(cx),
             Action::ToggleWorkload => commands::toggle_workload(cx),
             Action::Propose { to, command } => {
@@ -150,6 +154,10 @@ impl<W: Playable> App<W> {
             Action::Ask(DialogKind::Point) => {
                 self.reveal_last_entry();
                 routing::open_overlay(&mut self.workspace, &mut self.input_histories, DialogKind::Point);
+            }
+            Action::Ask(DialogKind::Save) => {
+                why::stay_at_explained_step(cx);
+                routing::open_overlay(cx, &mut self.input_histories, DialogKind::Save);
             }
             Action::Ask(kind) => routing::open_overlay(cx, &mut self.input_histories, kind),
             Action::Why => why::explain_current_moment(cx),
@@ -191,6 +199,7 @@ impl<W: Playable> App<W> {
             Action::SetTheme(theme) => cx.view.theme = theme,
             Action::SetMotion(motion) => cx.view.motion = motion,
             Action::Save(name) => {
+                why::stay_at_explained_step(cx);
                 lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::Ask);
             }
             Action::Open(Opening::Logs(state, None)) => navigator.open_typed_logs(cx, state),
@@ -199,7 +208,11 @@ impl<W: Playable> App<W> {
             Action::Figure2(is_plain) => navigator.restart_as_figure_2_or_full_raft(cx, is_plain),
             Action::Report => cx.show_error("Only a script and the prompt of --repl print JSON"),
             Action::Script(name) => exports::export_script(cx, &name),
-            Action::Share(file) => sharing::export_share_code(cx, &navigator.activity, file.as_deref()),
+            Action::Share(file) => {
+                why::stay_at_explained_step(cx);
+                let address = navigator.find_address_of_included(cx);
+                sharing::export_share_code(cx, &navigator.activity, address, file.as_deref());
+            }
             Action::Lamport { file, stretch } => exports::export_lamport_diagram(cx, &file, stretch),
             Action::Record { file, stretch, steps } => {
                 let slide = navigator.activity.shown_slide(&cx.view);
@@ -209,7 +222,7 @@ impl<W: Playable> App<W> {
             Action::Answer(question, text) => navigator.answer_question(cx, question, &text),
             Action::EditAnswer(question) => command_palette::edit_answer(cx, question),
             Action::Student(name) => navigator.restart_task_for_student(cx, name),
-            Action::HandIn => homework::export_solution(cx),
+            Action::HandIn => homework::export_solution(cx, &mut navigator.activity),
             Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
             Action::Choose(direction) => {

@@ -1,13 +1,13 @@
 //! The methods of [`App`] for links, and for the controls of the web page.
 
-use raft_play_files::teaching::possible::Question;
+use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::SlideAddress;
 use serde::Serialize;
 
 use super::App;
 pub use super::activity_handlers::slides::NoteJump;
 use super::activity_handlers::{recovery, refresh, slides};
-use super::handlers::travel;
+use super::handlers::{reachability, travel};
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::export::html::{self, PictureExportMode};
@@ -104,12 +104,19 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Answers the question that a link asks. Unlike a typed question, it knows the servers as `S1`, `S2` and so on.
-    pub fn show_possibility(&mut self, question: Question) {
+    /// Answers the question that a link asks, with the servers' names from its logs.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the question is not understood.
+    pub fn show_possibility(&mut self, text: &str) -> Result<(), String> {
         let cx = &mut self.workspace;
+        let question = reachability::apply_current_labels(cx, State::default()).question(text)?;
+
         recovery::block_until_past_recovered(cx, &mut self.navigator.activity);
         self.navigator.search_and_show_answer(cx, question, None);
         refresh::refresh_after_action(cx, &mut self.navigator.activity);
+        Ok(())
     }
 
     /// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no

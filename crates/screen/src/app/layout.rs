@@ -202,7 +202,9 @@ impl<W: Playable> App<W> {
         let cx = &mut self.workspace;
         let activity = &mut self.navigator.activity;
 
-        if let UserActivity::Lecture(lecture) = activity
+        if activity.resumes_lecture(&cx.view, direction) {
+            self.navigator.resume_interrupted_lecture(cx);
+        } else if let UserActivity::Lecture(lecture) = activity
             && let Some(screenful) = screenful
         {
             lecture.scroll_to_screenful(screenful);

@@ -3,12 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use raft_play_files::save::SavedRun;
 use raft_play_files::save::script::Script;
 
 use super::activity_handlers::{recovery, refresh, time};
 use super::handlers::{homework, quitting};
-use super::{App, Navigation};
+use super::{App, Navigation, ScreenToResume};
 use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Recording};
 use crate::state::opening::Opening;
@@ -134,8 +133,8 @@ impl<W: Playable> App<W> {
         self.navigator.position_as_url_params(&self.workspace)
     }
 
-    /// Returns the current run, or `None` if opening the current address would reproduce it.
-    pub fn changed_run(&mut self) -> Option<SavedRun> {
-        self.navigator.changed_run(&mut self.workspace)
+    /// Returns what the screen has beyond its address.
+    pub fn capture_screen_to_resume(&mut self) -> ScreenToResume {
+        self.navigator.capture_screen_to_resume(&mut self.workspace)
     }
 }

@@ -3,6 +3,7 @@
 
 mod answers;
 mod course;
+mod excursion;
 mod farewell;
 mod look_up;
 mod notices;
@@ -11,11 +12,15 @@ mod possible;
 mod reseed;
 mod undo;
 
-use raft_play_files::save::SavedRun;
+use raft_consensus::types::LogIndex;
+use raft_play_files::save::{SavedRun, shipped_names};
+use raft_play_files::teaching::lecture::note_link_number;
 
 use self::answers::ReplacedAnswer;
+use self::excursion::AnswerOrigin;
 use self::look_up::{SearchResultReturnPath, SearchResultVisitStage};
 use crate::activity::UserActivity;
+use crate::activity::place::ActivityPlace;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::view::{Host, Notes, Selection};
@@ -28,8 +33,17 @@ use crate::workspace::Workspace;
 pub struct Navigation {
     /// The open scene, as parameters of the page's address.
     pub address: Vec<(&'static str, String)>,
-    /// The run that was open before, unless it was a lecture.
-    pub left: Option<SavedRun>,
+    /// The screen that was open before.
+    pub left: ScreenToResume,
+}
+
+/// What a screen has beyond its address. With both, the web page continues where the user has left.
+#[derive(Debug, Default)]
+pub struct ScreenToResume {
+    /// The run, if the user has changed it.
+    pub run: Option<SavedRun>,
+    /// The place in a lecture, the course or a quiz.
+    pub place: Option<ActivityPlace>,
 }
 
 /// The activity and the other state of the current screen, and the screens for undo and redo.
@@ -42,6 +56,8 @@ pub(crate) struct Navigator {
     undo_screens: Vec<SuspendedScreen>,
     /// `None` unless the current screen is a search result.
     search_visit: Option<SearchResultVisitStage>,
+    /// The screen from before the first of the answers to "Can this happen?" that are branches of the run.
+    answer_origin: Option<Box<AnswerOrigin>>,
     /// The number of commands that a lecture had given before the user's first one.
     slide_command_count: usize,
     /// The edits that `u` has undone. The last one is the next to redo.
@@ -80,24 +96,62 @@ impl Navigator {
         }
     }
 
-    /// Returns the current run, or `None` if opening the current address would reproduce it.
-    pub(crate) fn changed_run<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<SavedRun> {
+    /// False if opening the current address would reproduce the run.
+    fn has_changed_run<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         let is_described_by_address = self.activity.opening_at_current_position().is_some()
             || self.activity.is_editing_logs(&cx.session);
-        let is_changed = self.action_count > 0 || cx.has_work();
-        if is_described_by_address || !is_changed {
+        !is_described_by_address && (self.action_count > 0 || cx.has_work())
+    }
+
+    /// Returns what the current screen has beyond its address. An answer that the user has only watched
+    /// is left out.
+    pub(crate) fn capture_screen_to_resume<W: Playable>(&self, cx: &mut Workspace<W>) -> ScreenToResume {
+        let run = match self.find_origin_of_shown_answer() {
+            Some(origin) if origin.is_answer_untouched(cx) => origin.clone_changed_run(),
+            _ if self.has_changed_run(cx) => cx.capture_run_for_save(),
+            _ => None,
+        };
+        ScreenToResume {
+            run,
+            place: self.activity.capture_place(),
+        }
+    }
+
+    /// Returns the URL parameters of an included lecture or scene, if they open exactly what is shown.
+    pub(crate) fn find_address_of_included<W: Playable>(
+        &self,
+        cx: &Workspace<W>,
+    ) -> Option<UrlFragmentParams> {
+        if cx.has_work() {
             return None;
         }
-        cx.capture_run_for_save()
+        if let UserActivity::Lecture(lecture) = &self.activity {
+            return lecture.is_included(cx).then(|| lecture.url_fragment_params());
+        }
+
+        let [("scene", name)] = &self.address[..] else {
+            return None;
+        };
+        let notes = &cx.view.notes;
+        let is_at_start_of_note = cx.session.story().is_at_note && !notes.is_answered && !notes.hidden;
+        if !is_at_start_of_note || !shipped_names().any(|included| included == name) {
+            return None;
+        }
+
+        let mut params = self.address.clone();
+        if notes.current > 0 {
+            params.push(("note", note_link_number(name, notes.current + 1).to_string()));
+        }
+        Some(params)
     }
 
     /// Asks the web page to add the current address to the browser's history. Does nothing in a
     /// terminal.
-    fn add_browser_history_entry<W: Playable>(&mut self, cx: &Workspace<W>, previous_run: Option<SavedRun>) {
+    fn add_browser_history_entry<W: Playable>(&mut self, cx: &Workspace<W>, left: ScreenToResume) {
         if cx.view.host == Host::Page {
             self.pending_navigation = Some(Navigation {
                 address: self.address.clone(),
-                left: previous_run,
+                left,
             });
         }
     }
@@ -114,12 +168,15 @@ struct SuspendedScreen {
     note_to_save: Option<(usize, bool)>,
     is_presenting: bool,
     selection: Selection,
+    /// The entry at the cursor in the logs.
+    log_cursor: Option<LogIndex>,
     has_work: bool,
     /// The automatic save that holds this screen's work.
     saved_version: Option<SaveHash>,
     user_named_save: Option<UserNamedSave>,
     data_folder_sync_target: DataFolderSyncTarget,
     is_in_data_folder: bool,
+    answer_origin: Option<Box<AnswerOrigin>>,
     /// The screens before this one, if it is a search result that the user has changed.
     return_path: Option<SearchResultReturnPath>,
 }

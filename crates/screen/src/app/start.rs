@@ -86,11 +86,12 @@ impl<M: Inspect + Default> App<NarratedWorld<M>> {
 
         start.title = title;
         start.notes = notes;
+        let place = start.place.take();
         let mut app = App::new_without_activity(world, files, start);
         app.workspace.autosave.saver.slots = history;
         app.workspace.reset_autosave(saved_version);
         app.navigator
-            .begin_activity(&mut app.workspace, opening, pose, purpose);
+            .begin_activity(&mut app.workspace, opening, pose, purpose, place);
 
         // The browser has an entry for the first address already.
         app.navigator.pending_navigation = None;
@@ -203,8 +204,13 @@ impl<W: Playable> App<W> {
     /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
     pub fn treat_as_typed_logs(&mut self, state: State) {
         let cx = &mut self.workspace;
-        self.navigator
-            .begin_activity(cx, Opening::Logs(state, None), None, ActivityAfterOpen::Play);
+        self.navigator.begin_activity(
+            cx,
+            Opening::Logs(state, None),
+            None,
+            ActivityAfterOpen::Play,
+            None,
+        );
     }
 }
 

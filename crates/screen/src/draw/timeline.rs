@@ -75,7 +75,10 @@ fn choose_top_priority_mark_per_column(input: &FrameInput<'_>, line_width: u16) 
     let end_time = run_end_time(input);
 
     let mut marks = vec![None; usize::from(line_width)];
-    for index in input.story.shown(0..input.story.shown_len()) {
+    for index in input
+        .story
+        .shown(0..input.story.shown_before(input.count_revealed_lines()))
+    {
         let story_line = &input.story[index];
         let Some(mark) = story_line.mark else { continue };
         let column = time_to_column(story_line.at, end_time, line_width);

@@ -560,7 +560,8 @@ impl EventLoop {
                 }
                 self.resume_after_suspension(app)?;
             }
-            None => {}
+            // Only a web page has links.
+            Some(AppRequest::CopyLink(_)) | None => {}
         }
         Ok(None)
     }

@@ -322,7 +322,7 @@ impl<W: Playable> App<W> {
                 .history_position
                 .other_branch()
                 .map(|branch| branch.to_string()),
-            marks: sentence::collect_timeline_marks(frame.story),
+            marks: sentence::collect_timeline_marks(&frame.story[..frame.count_revealed_lines()]),
             note: self.build_current_note(frame),
             broken_rules: cluster
                 .settings
@@ -366,7 +366,7 @@ impl<W: Playable> App<W> {
         let frame = &self.workspace.current_frame();
         match &frame.view.course {
             Some(panel) => course::build_course_buttons(frame, panel),
-            None => verbs::build_action_buttons(frame, self.navigator.has_undoable_action(&self.workspace)),
+            None => verbs::build_action_buttons(frame, self.navigator.can_undo(&self.workspace)),
         }
     }
 
@@ -410,7 +410,7 @@ impl<W: Playable> App<W> {
             asks: step.asks() && !notes.is_answered,
             hides_majority: !frame.view.shown().conclusions,
             hides_commits: !frame.view.shown().commits,
-            waits: step.until.is_some() || is_first_step,
+            waits: (step.until.is_some() && !notes.is_answered) || is_first_step,
             is_large: frame.view.presents,
             next_turn: self.next_turn(),
             is_first_step,

@@ -35,7 +35,7 @@ pub(crate) const MOVES_MAX: usize = 50;
 const APPENDED_LETTERS: &str = "bcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /// A tool, and the server on which it is used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct LevelMove {
     pub(crate) tool: Tool,
     /// Always S1 if the tool needs no server, so that such moves compare equal.

@@ -46,6 +46,8 @@ pub enum Action {
     Undo,
     /// Redoes the last undone command.
     Redo,
+    /// Returns from a search result, the run of an answer, or a cluster during a lecture.
+    EndExcursion,
     /// Switches to another branch.
     Branch(String),
     /// Shows another branch next to the current one, at the same time.
@@ -381,8 +383,10 @@ pub enum DialogKind {
     Propose,
     /// The prompt for a story filter.
     Filter,
-    /// The dialog for a partition.
+    /// The dialog for a partition that cuts the selected server off.
     Partition,
+    /// The same dialog, with the current groups.
+    Groups,
     /// The prompt for the other end of a link to cut or restore.
     Link {
         /// True if only one direction is affected.

@@ -22,6 +22,9 @@ pub struct Assignment {
     pub questions: Vec<Asked>,
     /// The name of the file to hand in.
     pub file: String,
+    /// True if a goal is about a particular value.
+    #[serde(skip)]
+    pub(crate) names_value: bool,
 }
 
 /// A question of a task.

@@ -7,7 +7,7 @@ use raft_consensus::types::NodeId;
 use raft_play_files::teaching::drill::card::{DrillCard, DrillCardValue};
 use raft_play_files::teaching::drill::glossary::DrillGlossaryEntry;
 use raft_simulator::playground::{ClusterView, Command, MessageId, NodeView, Place, Whereabouts};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::shown::Shown;
 use crate::cluster::story::TimeDirection;
@@ -52,7 +52,7 @@ pub enum Learn {
 }
 
 /// Something that the learner can do to the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Tool {
     /// Writes a value at the server.
     Write,

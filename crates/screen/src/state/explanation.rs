@@ -42,6 +42,9 @@ pub struct Because {
     pub thing: String,
     /// The cause of its state.
     pub cause: Cause,
+    /// Says what is true of the thing now. It replaces the sentence of the causing line, which tells
+    /// what was true then.
+    pub(crate) present_state: Option<String>,
     /// The view to return to when the explanation is closed.
     pub asked_in: Option<AskedIn>,
     /// For a message, the steps of Figure 2 that it would take on arrival.
@@ -53,6 +56,7 @@ impl Because {
         Self {
             thing: description,
             cause,
+            present_state: None,
             asked_in: None,
             arrival: None,
         }
@@ -104,6 +108,7 @@ pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
 }
 
 /// Finds the cause of the subject's current state. `past_lines` is the Story up to now.
+/// `shows_commits` is false while a question hides what is committed.
 ///
 /// # Errors
 ///
@@ -113,6 +118,7 @@ pub(crate) fn explain_cause_of_subject(
     cluster: &ClusterView,
     names: &ServerNames,
     past_lines: &[StoryLine],
+    shows_commits: bool,
 ) -> Result<Because, String> {
     let find_node = |id| {
         cluster
@@ -125,7 +131,9 @@ pub(crate) fn explain_cause_of_subject(
             let message = message::find(cluster, id).ok_or_else(|| format!("{id} has already arrived"))?;
             Ok(explain_message(message, names, past_lines))
         }
-        Explainable::Entry { node: id, index } => explain_entry(find_node(id)?, names, index, past_lines),
+        Explainable::Entry { node: id, index } => {
+            explain_entry(find_node(id)?, names, index, past_lines, shows_commits)
+        }
         Explainable::Node(id) => Ok(explain_role(find_node(id)?, names, past_lines)),
         Explainable::Vote(id) => Ok(explain_vote(find_node(id)?, names, past_lines)),
     }
@@ -268,6 +276,7 @@ fn explain_entry(
     names: &ServerNames,
     index: LogIndex,
     past_lines: &[StoryLine],
+    shows_commits: bool,
 ) -> Result<Because, String> {
     let name = names.of(node.id);
 
@@ -289,13 +298,27 @@ fn explain_entry(
     let line = find_causing_line(past_lines, node.id, END_OF_TIME, |change| {
         adds_entry(change, index)
     });
+    let state = if shows_commits && index <= node.commit {
+        format!("{name} knows that it is committed.")
+    } else if index > node.durable {
+        "It is not on disk yet.".to_owned()
+    } else if shows_commits && node.is_up() {
+        format!("It is on disk, but {name} has not marked it as committed.")
+    } else {
+        "It is on disk.".to_owned()
+    };
     let fallback = if index > node.durable {
         format!("{name} has just got this entry, and is writing it to its disk.")
     } else {
-        format!("{name} had this entry before the Story begins.")
+        format!("{name} had this entry before the Story begins. {state}")
     };
+
     let description = format!("entry {index} of {name}, of term {term}");
-    Ok(Because::new(description, Cause::from_line_or(line, fallback)))
+    Ok(Because {
+        present_state: line
+            .map(|line| format!("{name} appended this entry at {} s. {state}", past_lines[line].at)),
+        ..Because::new(description, Cause::from_line_or(line, fallback))
+    })
 }
 
 /// Explains why a server has its role. The description is e.g. `S1: leader, term 3`.

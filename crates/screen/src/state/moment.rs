@@ -82,7 +82,12 @@ impl FrameInput<'_> {
 
     /// Returns the violation that has stopped time, unless the picture shows a step before it.
     pub(crate) fn visible_violation(&self) -> Option<&Banner> {
-        let banner = self.view.violation.as_ref()?;
+        // The banner could answer the question that follows a result.
+        let banner = self
+            .view
+            .violation
+            .as_ref()
+            .filter(|_| !self.view.notes.show_result())?;
 
         // An explanation can show an earlier moment, at which nothing was violated yet.
         let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));

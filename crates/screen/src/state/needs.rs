@@ -97,7 +97,7 @@ impl Action {
             | Self::Student(_)
             | Self::HandIn
             | Self::Answer(..) => simulator,
-            Self::ShowNotes(_) => simulator.without_past(),
+            Self::ShowNotes(_) | Self::EndExcursion => simulator.without_past(),
             Self::Wait(_) | Self::AddSlide(_) | Self::DeleteSlide => simulator.passive(),
             Self::Figure2(_) | Self::Reseed(_) => simulator.without_past().passive(),
 
@@ -186,6 +186,7 @@ fn find_servers_for_command(command: &Command) -> ServersNeeded {
 fn find_servers_for_dialog(dialog: DialogKind) -> ServersNeeded {
     match dialog {
         DialogKind::Partition
+        | DialogKind::Groups
         | DialogKind::Link { .. }
         | DialogKind::Messages
         | DialogKind::Links

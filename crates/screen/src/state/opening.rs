@@ -78,7 +78,7 @@ impl Opening {
             Self::Logs(state, question) => {
                 params.push(("logs", format!("{state:#}")));
                 if let Some(question) = question {
-                    params.push(("possible", question.to_string()));
+                    params.push(("possible", state.named(&question.to_string())));
                 }
             }
         }

@@ -9,16 +9,34 @@ use tui_input::Input;
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
 use crate::cluster::story::TimeDirection;
 
-/// Returns a partition draft that isolates `selected` from all other servers.
+/// Returns a partition draft that cuts `selected` off. The other servers keep their groups.
 pub fn partition_draft(cluster: &ClusterView, selected: NodeId) -> PartitionDraft {
-    let other_servers = cluster
-        .nodes
+    let mut groups = cluster.partition.clone();
+    if groups.is_empty() {
+        groups.push(cluster.nodes.iter().map(|node| node.id).collect());
+    }
+
+    for group in &mut groups {
+        group.remove(&selected);
+    }
+    groups.retain(|group| !group.is_empty());
+    groups.insert(0, BTreeSet::from([selected]));
+    PartitionDraft { groups, target: 0 }
+}
+
+/// Returns the current partition as a draft whose target is the group of `selected`. Without a
+/// partition, the draft cuts that server off.
+pub(crate) fn draft_current_partition(cluster: &ClusterView, selected: NodeId) -> PartitionDraft {
+    match cluster
+        .partition
         .iter()
-        .map(|node| node.id)
-        .filter(|&id| id != selected);
-    PartitionDraft {
-        groups: vec![BTreeSet::from([selected]), other_servers.collect()],
-        target: 0,
+        .position(|group| group.contains(&selected))
+    {
+        Some(target) => PartitionDraft {
+            groups: cluster.partition.clone(),
+            target,
+        },
+        None => partition_draft(cluster, selected),
     }
 }
 

@@ -7,6 +7,7 @@ use raft_play_files::teaching::slides::{
     TextStyle, parse_scene_note,
 };
 use raft_simulator::playground::Command;
+use serde::{Deserialize, Serialize};
 
 use super::view::View;
 use crate::state::frame::FrameInput;
@@ -18,7 +19,7 @@ const CAPTION_BLOCK_LIMIT: usize = 4;
 const TITLE_CHAR_LIMIT: usize = 120;
 
 /// A position in a lecture, or in the notes of a single scene. Earlier positions are smaller.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct SlidePosition {
     /// The scene, by index.
     pub(crate) scene: usize,
@@ -44,7 +45,7 @@ impl SlidePosition {
 }
 
 /// The answer that a student has chosen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ChosenAnswer {
     /// The slide with the question, before it was played.
     pub(crate) question_position: SlidePosition,

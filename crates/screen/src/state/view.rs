@@ -392,10 +392,40 @@ impl Notes {
         self.steps.get(self.current)
     }
 
-    /// Returns the text of the step at `index`, or its answer. If the previous step is a question
-    /// that only a lecture answers in words, that answer comes first, in a line of its own.
+    /// Returns the sentence about the result that the step at `index` waits for, if a question follows.
+    /// That question hides conclusions and commits, so the result is shown first.
+    pub(crate) fn describe_result_before_question(&self, index: usize) -> Option<String> {
+        let [step, next_step, ..] = self.steps.get(index..)? else {
+            return None;
+        };
+        // A slide that waits for a time instead of a condition tells of a later moment.
+        let slide = step.lecture.as_ref()?;
+        if step.until.is_none() || slide.until.is_none() || !next_step.is_question() {
+            return None;
+        }
+
+        // The answer to a slide's choices needs its question.
+        let sentence = slide.then.as_deref()?;
+        let answer = strip_choice_letter(sentence);
+        match slide.show.lines().next() {
+            Some(question) if answer != sentence => Some(format!("{question}\n{answer}")),
+            Some(_) | None => Some(sentence.to_owned()),
+        }
+    }
+
+    /// True if the notes show a result, and a question about it follows.
+    pub(crate) fn show_result(&self) -> bool {
+        self.is_answered && !self.hidden && self.describe_result_before_question(self.current).is_some()
+    }
+
+    /// Returns the text of the step at `index`, its answer or its result. If the previous step is a
+    /// question that only a lecture answers in words, that answer comes first, in a line of its own.
     pub(crate) fn format_text(&self, index: usize, is_answered: bool) -> Option<String> {
         let text = self.steps.get(index)?.shown(is_answered);
+        if is_answered && let Some(result) = self.describe_result_before_question(index) {
+            return Some(result);
+        }
+
         let done_steps = &self.steps[..index + usize::from(is_answered)];
         let question = done_steps
             .last()

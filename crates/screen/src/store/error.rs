@@ -64,13 +64,12 @@ pub(crate) enum FileError {
         cause: Box<Self>,
         lecture_names: Vec<&'static str>,
     },
-    #[error("The lecture has {}. There is no scene {scene}.", format_count(*count, "scene", "scenes"))]
-    NoSuchScene { scene: usize, count: usize },
-    #[error("Scene {scene}, {title}, has {}. There is no note {note}.", format_count(*count, "note", "notes"))]
-    NoSuchNote {
-        scene: usize,
+    #[error("There is no slide {}.{}. The lecture ends with part {last_part}.", slide.0, slide.1)]
+    NoSuchPart { slide: (usize, usize), last_part: usize },
+    #[error("There is no slide {}.{}. Part {}, {title}, has {}.", slide.0, slide.1, slide.0, format_count(*count, "slide", "slides"))]
+    NoSuchSlide {
+        slide: (usize, usize),
         title: String,
-        note: usize,
         count: usize,
     },
     /// The mistakes of a lecture, each with its file and line.
@@ -101,6 +100,8 @@ pub(crate) enum TaskActionError {
     NoLecture,
     #[error("this program does not have its task")]
     TaskNotIncluded,
+    #[error("This is a solution of the task `{0}`. Open that task first, and then this file")]
+    NotOpen(String),
     #[error("This task has no questions")]
     NoQuestions,
     #[error("There is no question {number}. The questions are 1 to {count}")]

@@ -53,4 +53,6 @@ pub enum AppRequest {
     Repaint,
     /// Copy this text to the clipboard.
     Copy(String),
+    /// Copy a link to the web page, with these parameters after its `#`.
+    CopyLink(Vec<(&'static str, String)>),
 }

@@ -227,7 +227,7 @@ fn assert_each_slide_has_a_link(opening: &Opening) {
             .app
             .show_slide(SlideAddress::unplayed((9, 1)))
             .unwrap_err()
-            .contains("no scene 9")
+            .contains("no slide 9.1")
     );
 }
 
@@ -314,6 +314,7 @@ fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
             "{question}"
         );
 
+        teacher.press("PgDn").assert_shows(&["First"]);
         teacher.press("PgDn").assert_shows(&["Second"]);
     }
 }

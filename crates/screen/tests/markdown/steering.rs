@@ -25,7 +25,7 @@ fn jumping_to_an_invalid_number_keeps_the_slide() {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = present_markdown(folder.path(), LECTURE);
 
-    for (line, error) in [("notes 2.2", "has 1 note."), ("notes 7.1", "has 2 scenes")] {
+    for (line, error) in [("notes 2.2", "has 1 slide."), ("notes 7.1", "ends with part 2")] {
         let toast = teacher.send_command(line).toast();
         assert!(toast.contains(error), "{toast}");
         teacher.assert_shows(&["First."]);

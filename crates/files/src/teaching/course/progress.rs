@@ -90,16 +90,11 @@ impl Progress {
             .unwrap_or((1, 1))
     }
 
-    /// Records that the learner has reached a step, counted from 1. The last step finishes the
-    /// chapter.
+    /// Records that the learner has reached a step, counted from 1.
     pub fn reach(&mut self, chapter: &super::Chapter, step_number: usize) {
         let step = chapter.steps.get(step_number.wrapping_sub(1));
         self.chapter.clone_from(&chapter.name);
         self.name = step.map(|step| step.name.clone()).unwrap_or_default();
-
-        if step_number == chapter.steps.len() {
-            self.finished.insert(chapter.name.clone());
-        }
     }
 }
 

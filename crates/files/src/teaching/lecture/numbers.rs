@@ -110,6 +110,15 @@ pub fn note_position(scene: &str, link_number: usize) -> usize {
     }
 }
 
+/// Returns the number by which a link names the scene's note at this position. Both count from 1.
+pub fn note_link_number(scene: &str, position: usize) -> usize {
+    let table = ReleasedSlideNumbers::parse_included();
+    match table.notes.get(&SCENES.name_with_revision(scene)) {
+        Some((screen_note_numbers, _)) => position_to_link_number(screen_note_numbers, position),
+        None => position,
+    }
+}
+
 impl Lecture {
     /// Converts the scene and note numbers of a link, or of `--from`, to their current positions.
     /// All count from 1.

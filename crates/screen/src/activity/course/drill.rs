@@ -7,7 +7,7 @@ use raft_play_files::teaching::drill::kind::ExerciseKind;
 use raft_play_files::teaching::quiz::Plan;
 
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase};
-use crate::state::course::{Button, DrillPanel, Panel, ParagraphKind};
+use crate::state::course::{Button, DrillPanel, Panel, Paragraph, ParagraphKind};
 use crate::state::opening::Opening;
 
 impl CourseActivity {
@@ -126,7 +126,10 @@ impl CourseActivity {
         {
             if missed_kinds.is_empty() {
                 let praise = "All right. Now write a server of your own: raft-play lab";
-                panel.paragraphs.push(ParagraphKind::Right.paragraph(praise));
+                panel.paragraphs.push(Paragraph {
+                    for_buttons: Some("All your answers were right.".to_owned()),
+                    ..ParagraphKind::Right.paragraph(praise)
+                });
             } else {
                 let label = format!("Practise the {} that you missed", missed_kinds.len());
                 panel.next = Some(Button::new("Enter", &label));

@@ -18,7 +18,7 @@ const REPLAY_STEP: usize = 1;
 
 impl CourseActivity {
     /// Reopens the level's cluster, and starts to play `moves`. `None` plays the level's solution.
-    fn restart_attempt<W: Playable>(
+    pub(super) fn restart_attempt<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         moves: Option<&[LevelMove]>,
@@ -201,7 +201,7 @@ impl CourseActivity {
         Ok(())
     }
 
-    fn skip_running_turns<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn skip_running_turns<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if let Some(attempt) = &mut self.attempt {
             attempt.skip_remaining_turns(&mut cx.session);
         }
@@ -229,14 +229,15 @@ impl CourseActivity {
             return;
         }
 
-        // Record the win.
+        // A win that “Show me” has played is replayed with the rule on, but is no progress.
         let chapter_name = self.current_chapter().name.clone();
         let moves = attempt.played_moves();
-        let earns_star = !self.is_solution_shown && moves.len() <= attempt.setup.solution.len();
-        if earns_star {
-            self.progress.solved.insert(chapter_name.clone());
+        if !self.is_solution_shown {
+            if moves.len() <= attempt.setup.solution.len() {
+                self.progress.solved.insert(chapter_name.clone());
+            }
+            self.progress.finished.insert(chapter_name);
         }
-        self.progress.finished.insert(chapter_name);
         self.last_win = Some((self.playback.position.scene, moves));
         self.store_progress(cx);
     }

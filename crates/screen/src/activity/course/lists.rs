@@ -80,7 +80,7 @@ impl CourseActivity {
         chapters.filter_map(|chapter| Some((chapter, CourseLevel::from_chapter(chapter)?)))
     }
 
-    fn has_finished(&self, chapter: &Chapter) -> bool {
+    pub(super) fn has_finished(&self, chapter: &Chapter) -> bool {
         self.progress.finished.contains(&chapter.name) || self.progress.solved.contains(&chapter.name)
     }
 

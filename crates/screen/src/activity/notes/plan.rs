@@ -12,7 +12,7 @@ use crate::cluster::session::{Playable, TimelinePoint};
 use crate::workspace::Workspace;
 
 /// The points of the timeline that the notes of a scene describe.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ScenePlan {
     /// The known points, by the number of steps that lead to them.
     points: BTreeMap<usize, TimelinePoint>,

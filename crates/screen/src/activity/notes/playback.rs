@@ -19,7 +19,7 @@ use crate::state::view::{Notes, Pace};
 use crate::workspace::Workspace;
 
 /// Plays the notes of a scene, or those of an answer to "Can this happen?".
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct NotePlayback {
     guide: Guide,
     plan: ScenePlan,
@@ -43,7 +43,7 @@ struct ShownNote {
 }
 
 /// A step whose time is running.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct PlayingStep {
     /// The point to return to if the goal does not come.
     start: TimelinePoint,
@@ -56,7 +56,7 @@ struct PlayingStep {
 }
 
 /// A run of the user that the notes have left for the plan. Undo returns to it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct LeftRun {
     shown_note: ShownNote,
     guide: Guide,
@@ -83,9 +83,11 @@ pub(crate) fn can_go_forward(notes: &Notes) -> bool {
     notes.current + 1 < notes.steps.len() || has_hidden_answer || pending_step(notes).plays()
 }
 
-/// Turns to the text that follows the current step. The last note stays, but counts as answered.
+/// Turns to the text that follows the current step. The last note stays, but counts as answered. So does
+/// a note whose result the next question would hide.
 pub(super) fn turn_past_step(notes: &mut Notes) {
-    if notes.current + 1 == notes.steps.len() {
+    let shows_result = !notes.is_answered && notes.describe_result_before_question(notes.current).is_some();
+    if shows_result || notes.current + 1 == notes.steps.len() {
         notes.is_answered = true;
     } else {
         notes.turn(TimeDirection::Forward);

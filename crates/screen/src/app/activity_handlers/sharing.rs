@@ -8,6 +8,7 @@ use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::app::handlers::exports;
 use crate::cluster::session::Playable;
+use crate::state::opening::UrlFragmentParams;
 use crate::state::view::Host;
 use crate::store::markdown::OpenMarkdownLecture;
 use crate::workspace::Workspace;
@@ -20,12 +21,22 @@ struct ShareCode {
     caveat: Option<&'static str>,
 }
 
-/// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt.
+/// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt. A web page
+/// links to `included_address` instead, if there is one.
 pub(crate) fn export_share_code<W: Playable>(
     cx: &mut Workspace<W>,
     activity: &UserActivity,
+    included_address: Option<UrlFragmentParams>,
     file: Option<&str>,
 ) {
+    if let Some(address) = included_address
+        && file.is_none()
+        && cx.view.host == Host::Page
+    {
+        cx.host_output.request = Some(AppRequest::CopyLink(address));
+        return;
+    }
+
     let encode_result = match activity.unchanged_markdown_lecture(&cx.session) {
         Some(markdown) => encode_lecture(markdown, cx.view.host),
         None => encode_run_or_state(cx),

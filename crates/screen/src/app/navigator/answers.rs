@@ -86,11 +86,6 @@ impl Navigator {
             cx.show_notice("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
         }
     }
-
-    /// True if the user has given a command or an answer.
-    pub(crate) fn has_undoable_action<W: Playable>(&self, cx: &Workspace<W>) -> bool {
-        !cx.session.commands().is_empty() || !self.replaced_answers.is_empty()
-    }
 }
 
 /// Returns the user's answer to a question, or an empty string if it is unanswered.

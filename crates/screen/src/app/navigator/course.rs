@@ -52,14 +52,8 @@ impl Navigator {
     fn leave_course_quiz_or_story<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         cx.session.forget_goal();
 
-        let interrupted_lecture = match &mut self.activity {
-            UserActivity::Story(story) => story.lecture.take(),
-            _ => None,
-        };
-        if let Some(mut lecture) = interrupted_lecture {
-            lecture.resume(cx);
-            self.activity = UserActivity::Lecture(lecture);
-            return;
+        if self.activity.ongoing_lecture().is_some() {
+            return self.resume_interrupted_lecture(cx);
         }
 
         let was_story = matches!(self.activity, UserActivity::Story(_));

@@ -114,10 +114,8 @@ impl Navigator {
             Some(_) | None => "where you were",
         };
         let undo_key = cx.toast_state.key_or_command_for("undo");
-        cx.show_notice_with_keys(
-            format!("{undo_key} returns to {destination}"),
-            "Your browser's Back returns to where you were.",
-        );
+        // A web page has a button for that.
+        cx.show_notice_with_keys(format!("{undo_key} returns to {destination}"), "");
     }
 
     /// Tells a user who quits in a search result how to get back to the work before the search.

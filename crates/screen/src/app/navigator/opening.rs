@@ -11,11 +11,12 @@ use raft_play_files::save::past::Pose;
 use raft_play_files::teaching::quiz::Plan;
 
 use super::look_up::SearchResultVisitStage;
-use super::{Navigator, notices};
+use super::{Navigator, ScreenToResume, notices};
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseActivity, CourseActivityKind};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
+use crate::activity::place::ActivityPlace;
 use crate::app::activity_handlers::{recovery, refresh};
 use crate::app::handlers::reachability;
 use crate::cluster::session::Playable;
@@ -147,10 +148,10 @@ impl Navigator {
         let is_new_history_entry = kind.is_none()
             && !matches!(opening, Opening::Student(_))
             && !self.continues_course_or_quiz(&opening);
-        let run_for_browser_history = if self.activity.is_scripted() || old_lecture.is_some() {
-            None
-        } else {
-            old_run.clone()
+        let has_own_run = !self.activity.is_scripted() && old_lecture.is_none();
+        let left = ScreenToResume {
+            run: old_run.as_ref().filter(|_| has_own_run).cloned(),
+            place: self.activity.capture_place(),
         };
         let loses_data_folder = kind.is_none() && self.can_return_to_data_folder();
         self.leave_screen(cx, old_run, kind);
@@ -164,7 +165,7 @@ impl Navigator {
         if matches!(purpose, ActivityAfterOpen::Play | ActivityAfterOpen::Repeat(_)) {
             notices::show_opened_notice(cx);
         }
-        self.begin_activity(cx, opening, pose, purpose);
+        self.begin_activity(cx, opening, pose, purpose, None);
         recovery::catch_up(cx, &mut self.activity);
         self.hold_or_end_interrupted_lecture(cx, old_lecture);
         self.report_closed_cluster(cx, previous_save_result, loses_data_folder);
@@ -174,7 +175,7 @@ impl Navigator {
         let is_lecture_on_hold =
             self.activity.ongoing_lecture().is_some() && !matches!(self.activity, UserActivity::Lecture(_));
         if is_new_history_entry && !is_lecture_on_hold {
-            self.add_browser_history_entry(cx, run_for_browser_history);
+            self.add_browser_history_entry(cx, left);
         }
         Ok(())
     }
@@ -195,13 +196,14 @@ impl Navigator {
         )
     }
 
-    /// Begins the activity for a cluster that has just been opened.
+    /// Begins the activity for a cluster that has just been opened, or continues it at `place`.
     pub(crate) fn begin_activity<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         opening: Opening,
         pose: Option<Pose>,
         purpose: ActivityAfterOpen,
+        place: Option<ActivityPlace>,
     ) {
         // A student's variant keeps the address of its task.
         if !matches!(opening, Opening::Student(_)) {
@@ -243,10 +245,14 @@ impl Navigator {
             }
         }
 
+        if let Some(place) = place {
+            self.activity.restore_place(cx, place);
+        }
+
         // For typed logs, say at once whether Raft can produce them.
         if let Opening::Logs(state, question) = opening {
             let mut free_play = Box::<FreePlay>::default();
-            free_play.has_typed_logs = true;
+            free_play.typed_logs = Some(state.clone());
             self.activity = UserActivity::Free(free_play);
             reachability::check_and_show_reachability(cx, &state);
             if let Some(question) = question {
@@ -289,7 +295,7 @@ impl Navigator {
                 cx.view.presents = false;
                 cx.show_notice_with_keys(
                     format!("The task ends the lecture. {undo_key} returns to it now. Later: {command}"),
-                    "The task ends the lecture. Your browser's Back returns to it.",
+                    "",
                 );
                 cx.prolong_toast();
             }

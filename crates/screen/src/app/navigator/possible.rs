@@ -11,6 +11,7 @@ use raft_play_files::teaching::possible::{Answer, Question, State};
 use raft_simulator::playground::ServerNames;
 
 use super::Navigator;
+use super::excursion::AnswerOrigin;
 use super::opening::NavigationKind;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
@@ -112,6 +113,22 @@ fn set_entry_term(terms: &mut [u64], offset: usize, new_term: u64) {
     }
 }
 
+fn find_typed_logs(activity: &UserActivity) -> Option<&State> {
+    match activity {
+        UserActivity::Free(free_play) => free_play.typed_logs.as_ref(),
+        _ => None,
+    }
+}
+
+/// Returns the typed logs if one of them is `?`, and the cluster has not moved since they were opened.
+fn find_logs_with_unknowns<'a, W: Playable>(
+    activity: &'a UserActivity,
+    cx: &Workspace<W>,
+) -> Option<&'a State> {
+    let is_at_start = cx.session.current_point().moment == cx.session.first_point().moment;
+    find_typed_logs(activity).filter(|logs| is_at_start && logs.has_unknown_log())
+}
+
 impl Navigator {
     /// Opens a cluster with the logs that the user has typed.
     pub(crate) fn open_typed_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, state: State) {
@@ -155,6 +172,9 @@ impl Navigator {
         };
 
         // A round trip through text drops the state's votes, and checks its limits.
+        if let Some(typed_logs) = find_logs_with_unknowns(&self.activity, cx) {
+            state.restore_unknown_logs(typed_logs, edited_server.id);
+        }
         let state_text = format!("{:#}", reachability::apply_current_labels(cx, state));
         let state: State = state_text.parse()?;
 
@@ -251,8 +271,16 @@ impl Navigator {
     ) {
         // Opening the run can replace the cluster, and its server names with it.
         let names = cx.server_names().clone();
+        let has_replaced_unknown_logs = find_typed_logs(&self.activity).is_some_and(State::has_unknown_log)
+            && find_logs_with_unknowns(&self.activity, cx).is_none();
         let heading = match remark {
             Some(remark) => remark.to_owned(),
+            None if has_replaced_unknown_logs => {
+                format!(
+                    "With the logs shown in place of `?`: {}",
+                    names.replace_usual_names(&question.sentence())
+                )
+            }
             None => names.replace_usual_names(&question.sentence()),
         };
 
@@ -270,6 +298,7 @@ impl Navigator {
             cx.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: heading,
                 cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),
+                present_state: None,
                 asked_in: None,
                 arrival: None,
             })));
@@ -298,6 +327,15 @@ impl Navigator {
             let is_still_wanted = work.goes_on(VirtualTime::default());
             is_still_wanted && time_limit.as_ref().is_none_or(|has_time_left| has_time_left())
         };
+
+        // The cluster has only one of the logs that `?` stands for, so its answer could be wrong.
+        if let Some(typed_logs) = find_logs_with_unknowns(&self.activity, cx) {
+            let unnamed_logs = typed_logs.clone().without_custom_names();
+            return Ok(SearchOutcome {
+                answer: possible::ask_of_logs(&unnamed_logs, question, &mut may_continue)?,
+                can_branch: false,
+            });
+        }
         let answer = possible::ask(&save, question, &mut may_continue)?;
 
         // The run for `Occurs` leads up to the current state, so it can't continue from there.
@@ -319,6 +357,10 @@ impl Navigator {
         };
 
         if can_branch {
+            // After several questions in a row, the way back leads to the first one.
+            if self.find_origin_of_shown_answer().is_none() {
+                self.answer_origin = AnswerOrigin::capture(self, cx).map(Box::new);
+            }
             self.set_lecture_aside();
             let has_branched = cx.session.add_branch_with_commands(&save.then);
             if has_branched {
@@ -333,8 +375,12 @@ impl Navigator {
 
         // The page's address holds the logs and the question. Read the logs before they are
         // replaced.
-        let question_opening = possible::plain_state(cx.session.cluster())
-            .map(|state| Opening::Logs(reachability::apply_current_labels(cx, state), Some(question)));
+        let logs = match find_logs_with_unknowns(&self.activity, cx) {
+            Some(typed_logs) => Ok(typed_logs.clone()),
+            None => possible::plain_state(cx.session.cluster()),
+        };
+        let question_opening =
+            logs.map(|state| Opening::Logs(reachability::apply_current_labels(cx, state), Some(question)));
 
         let run = SavedRun::from(save).with_labels(cx.session.story().labels().cloned());
         self.open(cx, Opening::Run(Box::new(run)))?;

@@ -11,7 +11,7 @@ use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::state::action::Action;
 use crate::state::opening::Opening;
-use crate::state::overlay::Mode;
+use crate::state::overlay::{Mode, Overlay};
 use crate::state::view::Pace;
 use crate::store::files::ScreenFiles;
 use crate::workspace::Workspace;
@@ -26,6 +26,8 @@ impl Navigator {
     pub(crate) fn undo_last_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if slides::can_return_to_left_run(cx, &self.activity) {
             slides::return_to_left_run(cx, &mut self.activity);
+        } else if self.is_excursion_untouched(cx) {
+            self.end_excursion(cx);
         } else if self.should_undo_return_to_previous_screen(cx) {
             self.return_to_previous_screen(cx);
         } else if self.can_undo_answer(cx) {
@@ -33,6 +35,15 @@ impl Navigator {
         } else {
             travel::undo_command(cx);
         }
+    }
+
+    /// True if [`undo_last_step`](Self::undo_last_step) has something to return to or to take back.
+    pub(crate) fn can_undo<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+        slides::can_return_to_left_run(cx, &self.activity)
+            || self.is_excursion_untouched(cx)
+            || self.should_undo_return_to_previous_screen(cx)
+            || self.can_undo_answer(cx)
+            || !cx.session.commands().is_empty()
     }
 
     /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
@@ -52,7 +63,11 @@ impl Navigator {
         }
 
         // An unrelated cluster starts a new undo stack, and an edit adds to the current one.
-        let screen = run.map(|run| self.suspend_screen(cx, run));
+        let answer_origin = self.answer_origin.take();
+        let screen = run.map(|run| SuspendedScreen {
+            answer_origin,
+            ..self.capture_screen(cx, run)
+        });
         let is_undoable = match kind {
             None => {
                 self.undo_screens.clear();
@@ -76,22 +91,24 @@ impl Navigator {
         }
     }
 
-    /// Captures the current screen, so that undo can restore it. Takes the activity out of `self`.
-    fn suspend_screen<W: Playable>(&mut self, cx: &Workspace<W>, run: SavedRun) -> SuspendedScreen {
+    /// Captures the current screen, so that undo can restore it.
+    pub(super) fn capture_screen<W: Playable>(&self, cx: &Workspace<W>, run: SavedRun) -> SuspendedScreen {
         SuspendedScreen {
             run,
             has_work: cx.has_work(),
-            activity: std::mem::take(&mut self.activity),
+            activity: self.activity.clone(),
             address: self.address.clone(),
             title: cx.view.title.clone(),
             notes: cx.view.notes.clone(),
             note_to_save: cx.autosave.note_to_save,
             is_presenting: cx.view.presents,
             selection: cx.view.selection,
+            log_cursor: cx.view.log_cursor().flatten(),
             saved_version: cx.autosave.saver.continued_version,
             user_named_save: cx.autosave.user_named_save.clone(),
             data_folder_sync_target: cx.session.sync_target_after_reopening(),
             is_in_data_folder: self.is_in_data_folder,
+            answer_origin: None,
             return_path: None,
         }
     }
@@ -191,16 +208,18 @@ impl Navigator {
         }
     }
 
-    /// Opens a suspended screen again. If `is_edit` is true, returns the screen that it replaces.
+    /// Opens a suspended screen again. If `is_edit` is true, it continues the current work, and the
+    /// screen that it replaces is returned.
     ///
     /// On failure, shows the error and gives `screen` back to the caller.
-    fn reopen_screen<W: Playable>(
+    pub(super) fn reopen_screen<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         screen: SuspendedScreen,
         is_edit: bool,
     ) -> Result<Option<SuspendedScreen>, Box<SuspendedScreen>> {
-        let run_for_browser_history = self.changed_run(cx);
+        let left = self.capture_screen_to_resume(cx);
+        let is_in_log_editor = cx.view.log_cursor().is_some();
         let opening = Opening::Run(Box::new(screen.run.clone()));
         let kind = if is_edit {
             NavigationKind::NextEdit
@@ -226,9 +245,12 @@ impl Navigator {
             return Err(Box::new(screen));
         }
 
+        if is_in_log_editor {
+            cx.view.overlay = Some(Overlay::Point(screen.log_cursor));
+        }
         self.restore_screen_state(cx, screen, is_edit);
         if !is_edit {
-            self.add_browser_history_entry(cx, run_for_browser_history);
+            self.add_browser_history_entry(cx, left);
         }
         Ok(replaced_screen)
     }
@@ -252,6 +274,10 @@ impl Navigator {
         if self.activity.is_scripted() {
             cx.view.pace = Pace::Paused;
         }
+        if let UserActivity::Lecture(lecture) = &mut self.activity {
+            lecture.send_speaker_notes(cx);
+        }
+        self.answer_origin = screen.answer_origin;
 
         // Reconnect the run to its data folder and its saves.
         self.is_in_data_folder = screen.is_in_data_folder;

@@ -56,6 +56,7 @@ impl ReplReplyKind {
             | Action::GoToBookmark(_)
             | Action::Undo
             | Action::Redo
+            | Action::EndExcursion
             | Action::Branch(_) => Self::TimeTravel,
 
             Action::Zoom(Some(Pane::Logs | Pane::Cluster)) => Self::Pane(PrintedPane::Status),

@@ -57,7 +57,7 @@ pub(crate) fn open_overlay<W: Playable>(
 ) {
     let needs_links = matches!(
         kind,
-        DialogKind::Partition | DialogKind::Link { .. } | DialogKind::Links
+        DialogKind::Partition | DialogKind::Groups | DialogKind::Link { .. } | DialogKind::Links
     );
     if needs_links && cx.session.cluster().nodes.len() < 2 {
         return cx.show_error("There is only one server, so there is no link.");
@@ -74,6 +74,9 @@ pub(crate) fn open_overlay<W: Playable>(
         }
         DialogKind::Partition => selected
             .map(|id| prompt::partition_draft(scope.cluster, id))
+            .map(Overlay::Partition),
+        DialogKind::Groups => selected
+            .map(|id| prompt::draft_current_partition(scope.cluster, id))
             .map(Overlay::Partition),
         DialogKind::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
         DialogKind::Messages => Some(Overlay::Messages(MessageList::new(scope.cluster))),

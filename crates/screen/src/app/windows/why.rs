@@ -181,8 +181,10 @@ pub(crate) fn explain_subject<W: Playable>(
     let cluster = cx.session.cluster();
     let story = cx.session.story();
     let passed_lines = &story[..passed_line_count(cx)];
+    let shows_commits = cx.view.shown().commits;
 
-    match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines) {
+    match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines, shows_commits)
+    {
         Ok(because) => {
             let arrival = MessageArrivalPreview::for_message(subject, cluster);
             cx.view.overlay = Some(Overlay::Because(Box::new(Because {
@@ -205,6 +207,13 @@ pub(super) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
     if cx.session.history_position().cursor != Some(line) {
         let has_arrived = cx.session.go_to_line(line);
         travel::pause_and_report_jump(cx, has_arrived);
+    }
+}
+
+/// Goes to the moment that the picture shows, if that is the step of an explanation.
+pub(crate) fn stay_at_explained_step<W: Playable>(cx: &mut Workspace<W>) {
+    if cx.session.moment_preview().is_some() {
+        go_to_explained_step(cx);
     }
 }
 

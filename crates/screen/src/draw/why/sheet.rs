@@ -178,6 +178,11 @@ fn lay_out_object_explanation(
     match &because.cause {
         Cause::Line(line_index) => {
             let mut event_paragraphs = lay_out_event_explanation(frame, *line_index, columns);
+            if let Some(state) = &because.present_state
+                && let Some(headline) = event_paragraphs.first_mut()
+            {
+                *headline = wrap_paragraph(" ", state, ExplanationTextRole::Main, columns);
+            }
             // The steps of Figure 2 take the place of the details, so only the headline stays.
             if frame.view.arrival_preview().is_some() {
                 event_paragraphs.truncate(1);

@@ -22,8 +22,6 @@ use crate::state::view::Overlay;
 const MAX_PAST_ROWS: usize = 40;
 /// Maximum number of known rows after the current moment.
 const MAX_FUTURE_ROWS: usize = 20;
-/// The number of rows that a typical panel shows without scrolling.
-const ROWS_IN_VIEW: usize = 14;
 /// Maximum number of election wins on the timeline.
 const MAX_ELECTION_WINS: usize = 60;
 /// The approximate number of characters that fit on a line of the panel.
@@ -36,6 +34,8 @@ const SINGLE_EVENT_LENGTH: usize = 2 * LINE_LENGTH;
 pub(super) struct PageStory {
     /// Oldest first. With a filter, each row is an event that matches.
     rows: Vec<PageStoryRow>,
+    /// The number of past rows that `rows` lacks, because the run is long.
+    left_out: usize,
     /// The words of the filter.
     filter: Option<String>,
     /// The time and the term of the latest elections that were won.
@@ -128,16 +128,20 @@ impl PageStory {
         }
 
         let past_line_count = frame.history_position.passed(story.len());
-        let rows = if story.filter().is_some() {
-            build_filtered_event_rows(frame, past_line_count)
+        let (rows, left_out) = if story.filter().is_some() {
+            let left_out = story.shown_before(past_line_count).saturating_sub(MAX_PAST_ROWS);
+            (build_filtered_event_rows(frame, past_line_count), left_out)
         } else {
-            build_outcome_rows(frame, past_line_count)
+            let row_indices = select_visible_story_rows(frame, past_line_count);
+            let left_out = row_indices.last().map_or(0, |last| last + 1 - row_indices.len());
+            (build_outcome_rows(frame, row_indices, past_line_count), left_out)
         };
 
         Self {
             rows,
+            left_out,
             filter: story.filter().map(|filter| filter.text().to_owned()),
-            wins: collect_election_wins(story),
+            wins: collect_election_wins(story, frame.count_revealed_lines()),
             is_at_event: frame.row_to_explain().is_none(),
             hides_last_event: story.is_at_note && !frame.view.shown().events,
             chain: frame
@@ -203,7 +207,11 @@ fn build_filtered_event_rows(input: &FrameInput<'_>, past_line_count: usize) -> 
 }
 
 /// Builds the rows of the unfiltered Story, in which a row can summarize many events.
-fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
+fn build_outcome_rows(
+    frame: &FrameInput<'_>,
+    row_indices: Vec<usize>,
+    past_line_count: usize,
+) -> Vec<PageStoryRow> {
     let story = frame.story;
     let selected_row = match frame.view.chain_of_causes() {
         Some(explanation) => Some(explanation.row),
@@ -211,8 +219,7 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
     };
 
     let mut rows = Vec::new();
-    let row_indices = select_visible_story_rows(frame, past_line_count).into_iter();
-    for row_index in row_indices.filter(|row| !frame.omits_row(*row)) {
+    for row_index in row_indices.into_iter().filter(|row| !frame.omits_row(*row)) {
         let mut row = PageStoryRow::from_story_row(story, row_index, past_line_count, frame.view.explained());
 
         if frame.hides_result_of_row(row_index) {
@@ -254,17 +261,11 @@ fn select_visible_story_rows(frame: &FrameInput<'_>, past_line_count: usize) -> 
         return (start..end).collect();
     }
 
-    // In the present, fill the panel with the most important rows. It scrolls, so essential rows
-    // are kept even if they overflow it.
+    // In the present, a long run keeps its most important rows.
     let Some(last_row) = row_count.checked_sub(1) else {
         return Vec::new();
     };
-    let candidates = rows.select_most_important(0..last_row, MAX_PAST_ROWS);
-    let essential_count = candidates
-        .into_iter()
-        .filter(|row| rows.is_essential(*row))
-        .count();
-    let mut visible_rows = rows.select_most_important(0..last_row, essential_count.max(ROWS_IN_VIEW - 1));
+    let mut visible_rows = rows.select_most_important(0..last_row, MAX_PAST_ROWS);
 
     // The last row is always shown, because it says what is happening now.
     visible_rows.push(last_row);
@@ -381,10 +382,11 @@ fn list_running_servers(servers: &[LifelineServerState]) -> Vec<(NodeId, Term, b
         .collect()
 }
 
-/// Returns the time and the term of the last [`MAX_ELECTION_WINS`] won elections, oldest first.
-fn collect_election_wins(story: &Story) -> Vec<(Millis, Term)> {
+/// Returns the time and the term of the last [`MAX_ELECTION_WINS`] won elections among the first
+/// `line_count` lines, oldest first.
+fn collect_election_wins(story: &Story, line_count: usize) -> Vec<(Millis, Term)> {
     let mut wins = Vec::new();
-    for (line_index, line) in story.iter().enumerate().rev() {
+    for (line_index, line) in story[..line_count].iter().enumerate().rev() {
         if line.mark != Some(Mark::Leader) {
             continue;
         }

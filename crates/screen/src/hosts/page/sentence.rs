@@ -138,6 +138,7 @@ pub(super) fn explain_requested_or_current_event(
             };
             Some(Reason {
                 thing: because.thing.clone(),
+                sentence: because.present_state.clone().unwrap_or(cause.sentence),
                 ..cause
             })
         }

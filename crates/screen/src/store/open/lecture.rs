@@ -213,7 +213,10 @@ pub(crate) fn resolve_slide_link(
         return match last_part.filter(|part| scene <= part.number_in_links(count) + part.unused_numbers_after)
         {
             Some(part) => Ok((count - 1, part.slides.len() - 1)),
-            None => Err(FileError::NoSuchScene { scene, count }),
+            None => Err(FileError::NoSuchPart {
+                slide: link_numbers,
+                last_part: last_part.map_or(0, |part| part.number_in_links(count)),
+            }),
         };
     };
     if part.number_in_links(part_index + 1) > scene.max(1) {
@@ -223,10 +226,9 @@ pub(crate) fn resolve_slide_link(
     let slide_index = note.saturating_sub(1);
     part.add_slides_for_link(slide_index);
     if slide_index >= part.slides.len() {
-        return Err(FileError::NoSuchNote {
-            scene,
+        return Err(FileError::NoSuchSlide {
+            slide: link_numbers,
             title: part.title.clone(),
-            note,
             count: part.slides.len(),
         });
     }

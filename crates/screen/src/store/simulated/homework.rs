@@ -102,6 +102,33 @@ impl Homework {
         })
     }
 
+    /// Turns a solution that was handed in into a save that continues it. `text` is its task.
+    pub(super) fn build_save_from_solution(text: &TaskText, solution: Script) -> Result<Save, DocumentError> {
+        let task = text.task_of(&solution)?;
+
+        // The file has the text of a choice, where the student has given its letter.
+        let mut answers = solution.answers.clone();
+        for (question, answer) in task.questions.iter().zip(&mut answers) {
+            if question.has_lettered_choices()
+                && let Some((letter, _)) = ('a'..='z')
+                    .zip(&question.choices)
+                    .find(|(_, choice)| *choice == answer)
+            {
+                *answer = letter.to_string();
+            }
+        }
+
+        let solution = Script {
+            answers,
+            task_text: text.own_text().map(str::to_owned),
+            ..solution
+        };
+        Ok(Save {
+            solution: Some(Box::new(solution)),
+            ..task.start
+        })
+    }
+
     /// Returns the number of notes that precede the task's notes: 1 if there is a reminder of an
     /// unfinished attempt, and otherwise 0.
     pub(super) fn reminder_count(&self) -> usize {
@@ -294,6 +321,11 @@ impl Homework {
             goals,
             questions: self.list_questions_with_answers(),
             file: self.task.solution_file(),
+            names_value: self
+                .task
+                .goals
+                .iter()
+                .any(|goal| goal.aim.condition().names_value()),
         })
     }
 

@@ -66,12 +66,39 @@ impl<S: Store> SimulatedFiles<S> {
             return self.open_task_text(text);
         }
 
-        let run = self
-            .store
-            .load_run(name, &self.watcher)
-            .map_err(FileError::Host)?;
+        let run = match self.store.load_run(name, &self.watcher) {
+            Ok(run) => run,
+            Err(error) => self
+                .load_handed_in_solution(name)?
+                .ok_or(FileError::Host(error))?,
+        };
         self.store.remember(name);
         self.open_saved_run(run, name)
+    }
+
+    /// Loads the file `name` as a run that continues a task. Returns `None` if it is no solution.
+    fn load_handed_in_solution(&self, name: &str) -> Result<Option<SavedRun>, FileError> {
+        let path = self.store.path(name, "ron");
+        let Some(solution) = self.store.script(&path) else {
+            return Ok(None);
+        };
+        let Some(task_name) = solution.task.clone() else {
+            return Ok(None);
+        };
+
+        // A solution only names its task. That can be open, in a file beside it, or included.
+        let open_task = self
+            .task
+            .as_ref()
+            .filter(|homework| homework.task.name == task_name);
+        let file_beside = path.with_file_name(format!("{task_name}.ron"));
+        let text = open_task
+            .map(|homework| homework.text.clone())
+            .or_else(|| solution.revision.and_then(|_| TaskText::included(&task_name)))
+            .or_else(|| self.store.task(&file_beside.to_string_lossy()))
+            .or_else(|| TaskText::included(&task_name))
+            .ok_or_else(|| TaskActionError::NotOpen(neutralised(&task_name)))?;
+        Ok(Some(Homework::build_save_from_solution(&text, solution)?.into()))
     }
 
     /// Opens a run that was loaded under `name`. If it is a solution, the user continues its task.

@@ -55,7 +55,7 @@ impl Player<'_> {
     /// Lets time run while the note with index `note` is shown. Continues after a violation.
     fn run_until_note_changes(&mut self, note: usize) {
         for _ in 0..PATIENCE_MS / 33 {
-            if self.current_note_index() != note {
+            if self.current_note_index() != note || self.keyboard.app.frame_input().view.notes.show_result() {
                 return;
             }
             if self.keyboard.app.frame_input().view.pace == Pace::Paused {
@@ -66,7 +66,7 @@ impl Player<'_> {
     }
 }
 
-/// Follows the current note by hand. Presses `PgDn` only if the note has no condition to wait for.
+/// Follows the current note by hand. Presses `PgDn` only if there is no condition to wait for.
 pub(crate) fn follow_current_note(keyboard: &mut Keyboard, scene: &str) {
     let notes = keyboard.app.frame_input().view.notes.clone();
     let note = &notes.steps[notes.current];
@@ -75,10 +75,10 @@ pub(crate) fn follow_current_note(keyboard: &mut Keyboard, scene: &str) {
     if !notes.is_answered {
         player.follow_note(&note.text);
     }
-    if note.until.is_some() {
+    if note.until.is_some() && !notes.is_answered {
         player.run_until_note_changes(notes.current);
     } else {
-        player.keyboard.page_down(1);
+        player.keyboard.skip_next_step();
     }
 }
 
@@ -88,6 +88,7 @@ pub(crate) fn follow_all_notes(keyboard: &mut Keyboard, scene: &str) {
 
     for (index, step) in steps.iter().enumerate() {
         follow_current_note(keyboard, scene);
+        keyboard.pass_result();
         if step.asks() {
             keyboard.page_down(1);
         }

@@ -91,16 +91,21 @@ fn the_header_does_not_say_which_of_two_leaders_works() {
 }
 
 #[test]
-fn the_answer_of_the_lecture_stands_above_the_next_note() {
+fn the_answer_of_the_lecture_is_shown_alone_and_then_above_the_next_question() {
     let mut keyboard = open_note("election", 2);
-    keyboard.page_down(1);
+    keyboard.skip_next_step();
 
     let screen = render_plain_text(&keyboard, 80, 24);
     assert!(screen.contains("▌ 3, counting its own vote."), "{screen}");
-    assert!(screen.contains("▌ n sends the leader a value."), "{screen}");
 
     let note = &page_data(&keyboard)["note"]["text"];
-    assert!(note.as_str().unwrap().starts_with("3, counting"), "{note}");
+    assert!(note.as_str().unwrap().contains("?\n3, counting"), "{note}");
+
+    let screen = render_plain_text(keyboard.pass_result(), 80, 24);
+    assert!(
+        screen.contains("▌ n sends the leader a value.") && screen.contains("▌ 3, counting"),
+        "{screen}"
+    );
 
     // A question with an answer of its own needs no second one.
     let screen = render_plain_text(keyboard.page_down(2), 80, 24);

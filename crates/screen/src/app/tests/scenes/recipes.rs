@@ -50,7 +50,7 @@ const RECIPES: &[(&str, &[&str])] = &[
             "200ms",
             "e",
             "Enter",
-            "=S5 appends entry 2 (x=1)",
+            "=S5 knows that it is committed",
             "Esc Esc",
             "i",
             "=nextIndex",

@@ -148,6 +148,30 @@ const CLAIMS: &[(&str, &[&str])] = &[
     ]),
 ];
 
+/// The scene and the number of each note whose result is shown before a question, and what its sentence claims.
+const RESULT_CLAIMS: [(&str, usize, &str); 20] = [
+    ("behind-compaction", 1, "snapshot at S1"),
+    ("disruptive-server", 1, "term 5 at S3 and S1 leads"),
+    ("disruptive-server", 4, "a leader"),
+    ("duplicate-command", 3, "commit 5 at S1"),
+    ("election", 1, "S3 is a candidate"),
+    ("election", 2, "S3 leads term 1"),
+    ("election", 4, "S5 leads term 2 and entry x=1 at S5"),
+    ("figure-8", 2, "S5 leads term 5"),
+    ("figure-8", 3, "entry x=3 at S2 and not entry x=2 at S2"),
+    ("figure-8", 5, "entry x=2 committed and commit 3 at S1"),
+    ("lost-disk", 1, "entry x=1 at S1 and entry x=1 committed"),
+    ("lost-disk", 3, "entry x=1 at S1 and entry x=1 at S2"),
+    ("lost-disk", 6, "S4 matches S2 and voters 2,3"),
+    ("lost-entry", 1, "entry x=1 committed"),
+    ("lost-vote", 1, "S1 leads"),
+    ("naive-swap", 1, "voters 3,4,5"),
+    ("single-server-bug", 2, "commit 3 at S2 and voters 2,3,4"),
+    ("stale-read", 2, "entry x=2 committed and x is 1 at S1"),
+    ("three-groups", 2, "no leader and term 3"),
+    ("three-groups", 5, "a leader and term 20"),
+];
+
 /// A text of a scene, and what it claims.
 struct ClaimedText {
     note_index: usize,
@@ -169,13 +193,17 @@ fn list_claimed_texts(scene: &str) -> Vec<ClaimedText> {
     assert_eq!(positions.len(), claims.len(), "{scene}: one claim for each text");
 
     let texts = positions.into_iter().zip(*claims);
-    texts
+    let results = RESULT_CLAIMS.iter().filter(|(name, ..)| *name == scene);
+    let mut claimed_texts: Vec<ClaimedText> = texts
+        .chain(results.map(|(_, number, claim)| ((number - 1, true), claim)))
         .map(|((note_index, is_answer), claim)| ClaimedText {
             note_index,
             is_answer,
             claim,
         })
-        .collect()
+        .collect();
+    claimed_texts.sort_by_key(|text| (text.note_index, text.is_answer));
+    claimed_texts
 }
 
 /// Asserts that `text` is on the screen, and that its claim holds. Returns the hash of the run.
@@ -248,7 +276,7 @@ fn assert_claims_hold_in_every_order(scene: &str) {
 
     // Forwards again, without watching. That needs no further branch.
     for (text, hash) in texts_and_hashes().skip(1) {
-        keyboard.page_down(1);
+        keyboard.skip_next_step();
         assert_eq!(
             assert_text_is_shown_and_true(&keyboard, scene, text),
             hash,
@@ -291,7 +319,7 @@ fn each_text_is_true_although_the_user_has_disturbed_the_cluster_before_it() {
         let mut keyboard = Keyboard::open_by_name(scene);
         for text in &list_claimed_texts(scene)[1..] {
             keyboard.run_command("crash all");
-            keyboard.page_down(1);
+            keyboard.skip_next_step();
             assert_text_is_shown_and_true(&keyboard, scene, text);
         }
     }

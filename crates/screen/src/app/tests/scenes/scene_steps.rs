@@ -1,5 +1,6 @@
 //! `PgDn` and `PgUp` in a scene, after the user has played, disturbed, saved or scripted its cluster.
 
+use crate::app::NextTurn;
 use crate::app::line_runner::run_startup_lines;
 use raft_play_files::lesson::{Condition as NoteCondition, Watch};
 
@@ -19,12 +20,26 @@ const UNSCRIPTED_SCENE: &str = r#"(
 )"#;
 
 impl Keyboard {
-    /// Presses `PgDn` `count` times, and skips to the end of each step that begins to play.
+    /// Turns `count` notes or answers on, without watching their steps and their results.
     pub(crate) fn page_down(&mut self, count: usize) -> &mut Self {
         for _ in 0..count {
-            if self.press("PgDn").app.is_playing_note() {
-                self.press("PgDn");
-            }
+            self.skip_next_step().pass_result();
+        }
+        self
+    }
+
+    /// Presses `PgDn`, and skips to the end of the step if one begins to play.
+    pub(crate) fn skip_next_step(&mut self) -> &mut Self {
+        if self.press("PgDn").app.is_playing_note() {
+            self.press("PgDn");
+        }
+        self
+    }
+
+    /// Goes on to the question, if the notes show the result before it.
+    pub(crate) fn pass_result(&mut self) -> &mut Self {
+        if self.app.frame_input().view.notes.show_result() {
+            self.press("PgDn");
         }
         self
     }
@@ -68,7 +83,7 @@ fn note_stays_until_its_step_has_been_played() {
     keyboard.press("PgDn").wait(33);
     assert_shows(&keyboard, "Deliberate bug", "not entry x=1 committed");
 
-    keyboard.wait(20_000);
+    keyboard.wait(20_000).pass_result();
     assert_shows(&keyboard, "S1 told its client", "entry x=1 committed");
     assert_eq!(keyboard.app.frame_input().view.pace, Pace::Paused);
 }
@@ -76,7 +91,15 @@ fn note_stays_until_its_step_has_been_played() {
 #[test]
 fn banner_of_a_violation_waits_for_the_answer() {
     let mut keyboard = Keyboard::open_by_name("lost-entry");
-    assert!(keyboard.page_down(1).app.frame_input().view.violation.is_none());
+    assert!(
+        keyboard
+            .skip_next_step()
+            .app
+            .frame_input()
+            .visible_violation()
+            .is_none()
+    );
+    assert!(keyboard.pass_result().app.frame_input().view.violation.is_none());
     assert!(keyboard.page_down(1).app.frame_input().view.violation.is_some());
 }
 
@@ -145,8 +168,12 @@ fn disturbed_scene_returns_to_its_plan_and_undo_returns_to_the_disturbance() {
 #[test]
 fn page_up_shows_the_cluster_of_a_note_after_play_by_hand() {
     let mut keyboard = Keyboard::open_by_name("figure-8");
-    keyboard.page_down(2).press("5 g Space").wait(30_000);
-    keyboard.press("Space").wait(30_000);
+    keyboard
+        .page_down(2)
+        .press("5 g Space")
+        .wait(30_000)
+        .pass_result();
+    keyboard.press("Space").wait(30_000).pass_result();
     assert_shows(&keyboard, "S2 and S3 deleted x=2", "not entry x=2 at S2");
 
     keyboard.press("PgUp PgUp PgUp");
@@ -165,8 +192,8 @@ fn advice_at_a_question_is_page_down_and_the_answer_survives_running_time() {
     while keyboard.app.frame_input().view.pace == Pace::Running {
         keyboard.wait(33);
     }
-    assert_eq!(keyboard.toast(), "Next note. PgDn continues");
-    let time_of_question = current_time(&keyboard);
+    assert_eq!(keyboard.toast(), "This is the result. PgDn continues");
+    let time_of_question = current_time(keyboard.pass_result());
 
     keyboard.run_command("wait 1s");
     keyboard.press("PgDn");
@@ -177,7 +204,7 @@ fn advice_at_a_question_is_page_down_and_the_answer_survives_running_time() {
 #[test]
 fn first_note_is_watched_before_any_key() {
     let keyboard = run_lines("election", &["wait 5s"]);
-    assert_shows(&keyboard, "S3 asks for votes", "term 1");
+    assert!(keyboard.app.frame_input().view.notes.show_result());
 }
 
 #[test]
@@ -206,7 +233,7 @@ fn note_stays_and_says_what_to_do_if_its_condition_does_not_come() {
 
 #[test]
 fn script_plays_the_notes_only_until_it_changes_the_cluster() {
-    let keyboard = run_lines("figure-8", &["notes on"; 4]);
+    let keyboard = run_lines("figure-8", &["notes on"; 6]);
     assert_shows(&keyboard, "S2 and S3 deleted x=2", "not entry x=2 at S2");
 
     let keyboard = run_lines(
@@ -241,18 +268,43 @@ fn save_keeps_its_cluster_and_its_notes_still_find_theirs() {
 }
 
 #[test]
-fn scene_opened_from_a_lecture_shows_its_answer_before_the_lecture_returns() {
-    let mut keyboard = Keyboard::from_opening(Opening::Lecture("raft-basics".to_owned(), (3, 1)));
-    keyboard.run_command("open one-node");
+fn scene_opened_from_a_lecture_plays_its_notes_and_returns_to_the_same_slide() {
+    for way_back in ["PgDn", "PgUp PgUp PgUp PgUp", "u"] {
+        let mut keyboard = Keyboard::from_opening(Opening::Lecture("raft-basics".to_owned(), (3, 1)));
+        let position = keyboard.app.position();
+        keyboard.run_command("open one-node");
 
-    assert_shows(keyboard.page_down(1), "As soon as its vote", "S1 leads");
-    assert!(render_screen(&mut keyboard, 80, 24).contains("PgDn back to the lecture"));
+        assert_shows(keyboard.page_down(1), "As soon as its vote", "S1 leads");
+        while keyboard.app.next_turn() != Some(NextTurn::Lecture) {
+            keyboard.page_down(1);
+        }
+        assert_eq!(keyboard.app.frame_input().view.notes.current, 2);
+        assert!(render_screen(&mut keyboard, 80, 24).contains("PgDn back to the lecture"));
 
-    keyboard.press("PgDn");
-    assert!(matches!(
-        keyboard.app.navigator.activity,
-        UserActivity::Lecture(_)
-    ));
+        for key in way_back.split(' ') {
+            if !matches!(keyboard.app.navigator.activity, UserActivity::Lecture(_)) {
+                keyboard.press(key);
+            }
+        }
+        assert!(
+            matches!(keyboard.app.navigator.activity, UserActivity::Lecture(_)),
+            "{way_back}"
+        );
+        assert_eq!(keyboard.app.position(), position, "{way_back}");
+    }
+}
+
+#[test]
+fn turning_back_to_a_question_hides_its_future() {
+    let mut keyboard = Keyboard::open_by_name("figure-8");
+    keyboard.run_command("notes 4");
+    assert!(render_screen(&mut keyboard, 100, 30).contains("S5 wins term 5"));
+
+    let screen = render_screen(keyboard.press("PgUp PgUp"), 100, 30);
+    assert!(
+        screen.contains("Can it win?") && !screen.contains("S5 wins"),
+        "{screen}"
+    );
 }
 
 #[test]

@@ -162,6 +162,7 @@ fn a_cause_without_a_story_line_is_given_as_a_sentence() {
         input.cluster,
         input.story.names(),
         input.story,
+        true,
     )
     .expect("there is S2");
     assert!(matches!(&because.cause, Cause::Untold(sentence) if sentence.contains("has not voted")));
@@ -172,7 +173,8 @@ fn a_cause_without_a_story_line_is_given_as_a_sentence() {
             Explainable::Node(NodeId::new(9)),
             input.cluster,
             input.story.names(),
-            input.story
+            input.story,
+            true
         )
         .is_err()
     );

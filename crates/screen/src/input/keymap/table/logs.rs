@@ -36,5 +36,9 @@ pub(super) fn rows() -> Vec<Row> {
             .with_description("delete the entry and all later ones"),
         edit_row("c", "commit", &[Key::Char('c')], LogEdit::Commit)
             .with_description("set the commit index to this entry"),
+        with_lowest_priority(mode_row(Mode::Point, "u", "undo"))
+            .with_description("undo your last edit")
+            .bind(&[Key::Char('u')], Action::Undo, "")
+            .bind(&[Key::Char('U')], Action::Redo, ""),
     ]
 }

@@ -47,6 +47,10 @@ fn help_and_explanation_rows() -> Vec<Row> {
             .with_description("explain the previous or the next outcome")
             .bind(&[LEFT], Action::ToRow(TimeDirection::Back), "")
             .bind(&[RIGHT], Action::ToRow(TimeDirection::Forward), ""),
+        with_lowest_priority(mode_row(Mode::Why, "s y", "save, share"))
+            .with_description("save or share the run, at the selected step")
+            .bind(&[Key::Char('s')], Action::Ask(DialogKind::Save), "")
+            .bind(&[Key::Char('y')], Action::Share(None), ""),
         mode_row(Mode::Why, "Esc", "back").bind(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
         mode_row(Mode::Point, "←→", "entry")
             .with_description("select an entry")
