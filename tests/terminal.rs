@@ -347,7 +347,8 @@ fn guided_scene_steps_through_notes_and_hides_answers_until_asked() {
         .types(":propose 2 x=2\r ")
         .sees("S1 still has x=1")
         .sees("PAUSED")
-        .sees("PgDn answer");
+        .sees("PgDn next");
+    person.types("\x1b[6~").sees("PgDn answer");
     person.types(":read 1 x by index\r").sees("You read x at S1");
     assert!(!person.screen().contains("asks the others whether"));
     person.types("\x1b[6~").sees("asks the others whether");

@@ -84,8 +84,8 @@ function added() {
     }
 }
 
-/** Keeps the files of a lecture, for the case that the page is loaded again. */
-function keepLecture(files) {
+/** Keeps the user's files, for the case that the page is loaded again. */
+function keepFiles(files) {
     dropped = files;
     // Pictures can be too large for the storage.
     for (const kept of [files, files.filter(([name]) => !isPicture(name))]) {
@@ -93,7 +93,7 @@ function keepLecture(files) {
             sessionStorage.setItem(ADDED, JSON.stringify(kept));
             return;
         } catch {
-            // The lecture works without it.
+            // The files work without it, until the page is loaded again.
         }
     }
 }
@@ -420,8 +420,10 @@ async function openFiles(files) {
         const message = first ? lab.openFile(first.name) : "";
         // It names the line, so it stays until the user has corrected the file.
         host.say(lab.isError() ? message : "");
-        if (lectures.includes(true) && !lab.isError()) {
-            keepLecture(read);
+        if (!lab.isError()) {
+            // A save or a solution must not displace the files of the lecture.
+            const others = lectures.includes(true) ? [] : added().filter(([name]) => !files.some((file) => file.name === name));
+            keepFiles([...others, ...read]);
         }
     });
 }
@@ -435,7 +437,7 @@ function addPictures(pictures) {
         host.say("Pictures belong to a lecture. Drop them together with its file.");
         return;
     }
-    keepLecture([...added(), ...pictures]);
+    keepFiles([...added(), ...pictures]);
     open();
 }
 

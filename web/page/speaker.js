@@ -63,6 +63,10 @@ function draw() {
     if (!paper || paper.closed || !(notes || other)) {
         return;
     }
+    // The user has loaded that window again.
+    if (!paper.onkeydown && !prepareWindow()) {
+        return;
+    }
     const elapsed = begun === null ? 0 : (performance.now() - begun) / 1000;
     const planned = notes?.lecture_ends ? ` of ${notes.lecture_ends}:00` : "";
     paper.document.title = `Speaker notes: ${other?.title ?? notes.lecture}`;
@@ -89,9 +93,8 @@ export function followLab(lab) {
     draw();
 }
 
-/** Opens the window, or takes over the one that is open. Returns false if the browser does not allow it. */
-export function openNotes() {
-    paper = open("", WINDOW, "popup,width=620,height=700");
+/** Gives the window its style and its keys. Returns false if the browser does not allow it. */
+function prepareWindow() {
     try {
         paper.document.head.replaceChildren(make("style", {}, STYLE));
         paper.document.body = paper.document.createElement("body");
@@ -107,8 +110,15 @@ export function openNotes() {
             document.body.dispatchEvent(new KeyboardEvent("keydown", { key: TURNS[event.key], bubbles: true }));
         }
     };
-    draw();
     return true;
+}
+
+/** Opens the window, or takes over the one that is open. Returns false if the browser does not allow it. */
+export function openNotes() {
+    paper = open("", WINDOW, "popup,width=620,height=700");
+    const isOpen = prepareWindow();
+    draw();
+    return isOpen;
 }
 
 setInterval(draw, 1000);

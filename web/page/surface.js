@@ -99,8 +99,10 @@ export class Surface {
     #host;
     /** The moment on the screen. The host draws before it passes any input. */
     #stage = /** @type {Stage} */ (/** @type {unknown} */ (null));
-    /** What the program has found possible or impossible. In the editor, it stays until the next one. @type {Verdict | null} */
+    /** What the program has found possible or impossible. In the editor, it stays until the logs change. @type {Verdict | null} */
     #verdict = null;
+    /** The logs that the verdict is about. */
+    #judgedLogs = "";
     #frame = 0;
     #tableDue = 0;
     /** Counts the inputs that the program has used. Each ends its message, so one that follows is new. */
@@ -511,7 +513,9 @@ export class Surface {
         say(this.#find(".welcome p"), welcome ?? "");
         drawPrompt(this.#find(".prompt"), stage);
 
-        this.#verdict = verdictOf(stage) ?? (isEditing(stage) ? this.#verdict : null);
+        const logs = isEditing(stage) ? JSON.stringify(stage.servers.map(({ currentTerm, commitIndex, log }) => [currentTerm, commitIndex, log])) : "";
+        this.#verdict = verdictOf(stage) ?? (logs && [logs, ""].includes(this.#judgedLogs) ? this.#verdict : null);
+        this.#judgedLogs = logs;
         drawEditor(this.#find(".editor"), stage);
         drawVerdict(this.#find(".verdict"), this.#verdict, isEditing(stage) ? EDIT_HINT : "Click a server or an entry, and ask what can happen to it.");
 

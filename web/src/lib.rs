@@ -180,7 +180,7 @@ enum PageActionRequest {
     Navigate {
         /// Parameters of the new address.
         address: Vec<(&'static str, String)>,
-        /// What the current entry resumes with.
+        /// The state with which the current entry resumes.
         left: StoredScreen,
     },
     /// Show the notes of a lecture to the speaker.

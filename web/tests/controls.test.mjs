@@ -15,6 +15,14 @@ test("the editor and the button undo what `u` undoes", async () => {
     assert.deepEqual(await termsOf(person), [1, 1]);
     assert.ok(await person.page.getByRole("region", { name: "Edit the logs" }).isVisible());
 
+    // The verdict about an edit goes with it.
+    await person.follows("#logs=1+1+2/1/1+3");
+    await (await person.chooses("Edit the logs")).clicks("Term +");
+    const verdict = person.page.getByText("Raft can't reach this state.").filter({ visible: true }).first();
+    await verdict.waitFor();
+    await person.clicks("Undo");
+    assert.ok(await person.page.locator(".verdict").isHidden());
+
     await person.follows("#nodes=3&seed=42");
     await person.runs(1000, "crash 2", "open figure-7");
     await person.clicks("Undo");
@@ -94,6 +102,8 @@ test("the speaker's window obeys arrows, survives a reload, and follows the page
     const largest = Math.max(...sizes.map(([size]) => size));
     assert.deepEqual(new Set(sizes.filter(([size]) => size === largest).map(([, tag]) => tag)), new Set(["UL", "LI"]));
 
+    await notes.reload();
+    await notes.locator(".main").waitFor();
     await notes.keyboard.press("ArrowRight");
     await person.until(({ slide }) => slide.labels[0] !== "3.1");
     await notes.getByRole("heading", { name: /^0:0[3-9]/ }).waitFor();

@@ -75,6 +75,7 @@ test("“Write” asks for the value that a goal needs", async () => {
     const person = await open("#task=two-down&student=Ada", LAPTOP);
     await (await person.runs(1000)).clicks("Write");
     assert.match((await person.stage()).task.used, / 0 of 8 commands/);
+    assert.match(await person.page.getByRole("dialog").innerText(), /Goal: .*x=\d/);
 
     await person.page.getByRole("dialog").getByRole("textbox").fill("x=7");
     await person.clicks("OK");
@@ -121,6 +122,7 @@ test("a student opens the file that she has handed in", async () => {
     await drop(later, [task.file, text]);
     await later.page.getByText("3 of 3 goals met").waitFor();
     assert.deepEqual((await later.stage()).task, task);
+    await (await later.reloads()).page.getByText("3 of 3 goals met").waitFor();
     await person.leaves();
     await later.leaves();
 });

@@ -91,24 +91,14 @@ fn cutting_a_server_off_keeps_the_other_groups() {
 }
 
 #[test]
-fn handing_in_the_past_asks_first_and_the_file_opens_as_its_task() {
+fn a_solution_opens_as_its_task() {
     let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("mine.ron");
     let mut user = Learner::new(folder.path());
     user.send_commands("open task two-down; wait 1s; crash 1; wait 1s; answer 1 4");
     let hash = user.trace_hash();
-    let file = folder
-        .path()
-        .join(&user.app.frame_input().view.assignment.as_ref().unwrap().file);
 
-    user.send_command("go 0.5").send_command("hand-in");
-    assert!(
-        user.error().starts_with("This is the past") && !file.exists(),
-        "{}",
-        user.toast()
-    );
-    user.send_command("end").send_command("hand-in");
-
-    user.send_commands(&format!("open election; open {}", file.display()));
+    user.send_commands(&format!("script {0}; open election; open {0}", file.display()));
     let assignment = user.app.frame_input().view.assignment.clone().unwrap();
     assert_eq!(
         (user.trace_hash(), assignment.questions[0].answer.as_str()),

@@ -632,7 +632,7 @@ impl CourseActivity {
             return;
         }
 
-        // The last chapter of a lesson stands for all of it, so it needs the others.
+        // The map marks a lesson by its last chapter, so that one needs all others.
         let chapter_index = self.playback.position.scene;
         let needed_chapters = match self.current_lesson() {
             Some(lesson) if self.is_last_chapter() => {

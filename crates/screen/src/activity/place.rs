@@ -12,7 +12,7 @@ use crate::workspace::Workspace;
 /// The version of the program. Another one can have other steps and levels.
 const PROGRAM_VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// What the user has done in a lecture, the course, a quiz or a story.
+/// The user's answers and moves in a lecture, the course, a quiz or a story.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ActivityPlace {
     program_version: String,

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::App;
+use super::navigator::excursion;
 use crate::activity::UserActivity;
 use crate::activity::playback::NextTurn;
 use crate::cluster::session::Playable;
@@ -57,7 +58,7 @@ impl ActivityInfo {
                 UserActivity::Free(free) => free.next_turn_of_notes(&cx.view),
                 _ => None,
             },
-            excursion_origin: app.navigator.describe_excursion_origin(),
+            excursion_origin: excursion::describe_excursion_origin(&app.navigator),
             shows_answer: matches!(activity, UserActivity::Free(free) if free.is_answer || free.shows_answer_branch()),
             shows_keys: cx.view.mode() == Mode::Help && cx.view.search().is_none(),
             offers_name: matches!(&cx.view.overlay, Some(Overlay::Save(dialog)) if dialog.is_name_offered),

@@ -10,10 +10,11 @@ use raft_play_files::language::build_heal_all_commands;
 use raft_play_files::save::Overwrite;
 use raft_simulator::playground::Command;
 
-use super::activity_handlers::{lecture, recovery, refresh, sharing, slides, time};
+use super::activity_handlers::{hand_in, lecture, recovery, refresh, sharing, slides, time};
 use super::handlers::{
     commands, dialogs, exports, homework, links, log_cursor, messages, panes, quitting, travel,
 };
+use super::navigator::excursion;
 use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use super::windows::{command_palette, routing, search, why};
 use super::{App, AppRequest, guards};
@@ -122,7 +123,7 @@ impl<W: Playable> App<W> {
             Action::Undo => navigator.undo_last_step(cx),
             Action::Redo if navigator.can_redo_edit(cx) => navigator.redo_edit(cx),
             Action::Redo => travel::redo_command(cx),
-            Action::EndExcursion => navigator.end_excursion(cx),
+            Action::EndExcursion => excursion::end_excursion(navigator, cx),
             Action::Branch(name) => travel::switch_to_branch(cx, &name),
             Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.cluster().now),
             Action::Slower => time::change_speed(cx, TimeDirection::Back),
@@ -222,7 +223,7 @@ impl<W: Playable> App<W> {
             Action::Answer(question, text) => navigator.answer_question(cx, question, &text),
             Action::EditAnswer(question) => command_palette::edit_answer(cx, question),
             Action::Student(name) => navigator.restart_task_for_student(cx, name),
-            Action::HandIn => homework::export_solution(cx, &mut navigator.activity),
+            Action::HandIn => hand_in::hand_in_solution(cx, &mut navigator.activity),
             Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
             Action::Choose(direction) => {

@@ -4,6 +4,7 @@ use raft_consensus::types::LogIndex;
 
 use super::App;
 use super::handlers::log_cursor;
+use super::navigator::excursion;
 use super::windows::input::{FollowUp, OverlayInput};
 use super::windows::{routing, search};
 use crate::activity::UserActivity;
@@ -203,7 +204,7 @@ impl<W: Playable> App<W> {
         let activity = &mut self.navigator.activity;
 
         if activity.resumes_lecture(&cx.view, direction) {
-            self.navigator.resume_interrupted_lecture(cx);
+            excursion::resume_interrupted_lecture(&mut self.navigator, cx);
         } else if let UserActivity::Lecture(lecture) = activity
             && let Some(screenful) = screenful
         {

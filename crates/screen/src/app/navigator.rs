@@ -3,7 +3,7 @@
 
 mod answers;
 mod course;
-mod excursion;
+pub(crate) mod excursion;
 mod farewell;
 mod look_up;
 mod notices;
@@ -37,7 +37,7 @@ pub struct Navigation {
     pub left: ScreenToResume,
 }
 
-/// What a screen has beyond its address. With both, the web page continues where the user has left.
+/// The state of a screen that its address lacks. The web page needs both to continue that screen.
 #[derive(Debug, Default)]
 pub struct ScreenToResume {
     /// The run, if the user has changed it.
@@ -106,7 +106,7 @@ impl Navigator {
     /// Returns what the current screen has beyond its address. An answer that the user has only watched
     /// is left out.
     pub(crate) fn capture_screen_to_resume<W: Playable>(&self, cx: &mut Workspace<W>) -> ScreenToResume {
-        let run = match self.find_origin_of_shown_answer() {
+        let run = match excursion::find_origin_of_shown_answer(self) {
             Some(origin) if origin.is_answer_untouched(cx) => origin.clone_changed_run(),
             _ if self.has_changed_run(cx) => cx.capture_run_for_save(),
             _ => None,

@@ -221,7 +221,7 @@ impl Open {
             Overlay::Open(dialog) => Self::Dialog(Dialog::from_open_dialog(dialog)),
             Overlay::Save(dialog) => Self::Dialog(Dialog::from_save_dialog(dialog)),
             Overlay::Propose(field) => {
-                Self::Dialog(Dialog::with_text_field("Propose a value, for example x=7", field))
+                Self::Dialog(Dialog::for_value(field, input.view.assignment.as_deref()))
             }
             Overlay::Filter(field) => Self::Dialog(Dialog::with_text_field(
                 "Show only events with these words",

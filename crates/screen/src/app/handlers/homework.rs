@@ -3,7 +3,6 @@
 use raft_play_files::lesson::CommandKind;
 
 use super::exports;
-use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::assignment::{Asked, Assignment};
@@ -41,22 +40,8 @@ pub(crate) fn needs_chosen_value<W: Playable>(cx: &Workspace<W>) -> bool {
     names_value && cx.view.permits(CommandKind::Propose) && !cx.toast_state.is_at_prompt
 }
 
-/// Writes the solution to the file that the task names, and says what it still lacks. In the past, the
-/// user must ask twice.
-pub(crate) fn export_solution<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
-    // After an undo, the later part of the run is no longer wanted.
-    let omits_work = cx.session.whole_run().until > cx.session.cluster().now
-        || cx.session.whole_run().commands.len() > cx.session.commands().len();
-    if let UserActivity::Task(task) = activity
-        && omits_work
-        && !cx.toast_state.is_in_script
-    {
-        let point = cx.session.current_point();
-        if task.refused_hand_in_at.replace(point) != Some(point) {
-            return ask_about_handing_in_past(cx);
-        }
-    }
-
+/// Writes the solution to the file that the task names, and says what it still lacks.
+pub(crate) fn export_solution<W: Playable>(cx: &mut Workspace<W>) {
     let Some(assignment) = &cx.view.assignment else {
         return cx.show_file_error(&TaskActionError::NothingToGrade.into());
     };
@@ -71,18 +56,6 @@ pub(crate) fn export_solution<W: Playable>(cx: &mut Workspace<W>, activity: &mut
     {
         toast.text = format!("{}. {advice}", toast.text);
     }
-}
-
-fn ask_about_handing_in_past<W: Playable>(cx: &mut Workspace<W>) {
-    let now = cx.session.cluster().now;
-    let problem = format!("This is the past, so the file would lack all that happens after {now} s.");
-    let end_key = cx.toast_state.key_or_command_for("end");
-    cx.show_lasting_error(format!(
-        "{problem} {end_key} goes to the end. To hand in only this part, do it again"
-    ));
-    cx.set_toast_text_for_buttons(format!(
-        "{problem} To hand in only this part, press “Hand in” again."
-    ));
 }
 
 /// Says whether a solution is complete, e.g. `Question 2 has no answer yet. Hand this file in`.
@@ -105,4 +78,17 @@ fn format_hand_in_advice(assignment: &Assignment, colon: CommandPrefix) -> Strin
         "Hand this file in"
     };
     format!("{answer_status}. {next_step}")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::state::overlay::Mode;
+    use crate::testing::Keyboard;
+
+    #[test]
+    fn a_write_asks_for_the_value_that_a_goal_names() {
+        let mut keyboard = Keyboard::open_by_name("task two-down");
+        keyboard.run_command("wait 1s");
+        assert_eq!(keyboard.press("n").app.mode(), Mode::Propose);
+    }
 }

@@ -2,7 +2,7 @@
 
 use raft_play_files::teaching::quiz::Plan;
 
-use super::Navigator;
+use super::{Navigator, excursion};
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseAppRequest, restore_default_rules_and_timers};
 use crate::app::handlers::panes;
@@ -53,7 +53,7 @@ impl Navigator {
         cx.session.forget_goal();
 
         if self.activity.ongoing_lecture().is_some() {
-            return self.resume_interrupted_lecture(cx);
+            return excursion::resume_interrupted_lecture(self, cx);
         }
 
         let was_story = matches!(self.activity, UserActivity::Story(_));

@@ -17,7 +17,7 @@ pub(super) struct AnswerOrigin {
     user_action_count: u64,
 }
 
-/// Where the current excursion has begun.
+/// The place at which the current excursion has begun.
 #[derive(Clone, Copy)]
 enum ExcursionOrigin<'a> {
     Question(&'a AnswerOrigin),
@@ -48,66 +48,64 @@ impl AnswerOrigin {
     }
 }
 
-impl Navigator {
-    /// Returns the screen from before the question, while the branch of its answer is shown.
-    pub(super) fn find_origin_of_shown_answer(&self) -> Option<&AnswerOrigin> {
-        let shows_answer = matches!(&self.activity, UserActivity::Free(free) if free.shows_answer_branch());
-        self.answer_origin.as_deref().filter(|_| shows_answer)
+/// Returns the screen from before the question, while the branch of its answer is shown.
+pub(super) fn find_origin_of_shown_answer(navigator: &Navigator) -> Option<&AnswerOrigin> {
+    let shows_answer = matches!(&navigator.activity, UserActivity::Free(free) if free.shows_answer_branch());
+    navigator.answer_origin.as_deref().filter(|_| shows_answer)
+}
+
+/// Names the place at which the current excursion has begun, e.g. `slide 3.2`. Returns `None`
+/// outside of an excursion.
+pub(crate) fn describe_excursion_origin(navigator: &Navigator) -> Option<String> {
+    Some(match find_excursion_origin(navigator)? {
+        ExcursionOrigin::Question(origin) => origin.screen.activity.describe_place(),
+        ExcursionOrigin::PreviousScreen(screen) => screen.activity.describe_place(),
+        ExcursionOrigin::InterruptedLecture => navigator.activity.ongoing_lecture()?.describe_place(),
+    })
+}
+
+/// True during an excursion in which the user has changed nothing. Undo then ends it.
+pub(super) fn is_excursion_untouched<W: Playable>(navigator: &Navigator, cx: &Workspace<W>) -> bool {
+    match find_excursion_origin(navigator) {
+        Some(ExcursionOrigin::Question(origin)) => origin.is_answer_untouched(cx),
+        // Among several clusters during a lecture, undo goes back one at a time.
+        Some(ExcursionOrigin::InterruptedLecture) if navigator.should_undo_return_to_previous_screen(cx) => {
+            false
+        }
+        Some(_) => cx.session.user_action_count() == 0,
+        None => false,
+    }
+}
+
+/// Returns to the place at which the current excursion has begun.
+pub(crate) fn end_excursion<W: Playable>(navigator: &mut Navigator, cx: &mut Workspace<W>) {
+    match find_excursion_origin(navigator) {
+        Some(ExcursionOrigin::Question(_)) => return_from_answer(navigator, cx),
+        Some(ExcursionOrigin::PreviousScreen(_)) => navigator.return_to_previous_screen(cx),
+        Some(ExcursionOrigin::InterruptedLecture) => resume_interrupted_lecture(navigator, cx),
+        None => {}
+    }
+}
+
+/// Returns to the slide at which a lecture was interrupted. That ends all excursions from it.
+pub(crate) fn resume_interrupted_lecture<W: Playable>(navigator: &mut Navigator, cx: &mut Workspace<W>) {
+    // The lecture replaces the user's cluster, so that cluster must be saved first.
+    if let Err(error) = cx.save_before_opening() {
+        return cx.show_error(error);
     }
 
-    /// Names the place at which the current excursion has begun, e.g. `slide 3.2`. Returns `None`
-    /// outside of an excursion.
-    pub(crate) fn describe_excursion_origin(&self) -> Option<String> {
-        Some(match find_excursion_origin(self)? {
-            ExcursionOrigin::Question(origin) => origin.screen.activity.describe_place(),
-            ExcursionOrigin::PreviousScreen(screen) => screen.activity.describe_place(),
-            ExcursionOrigin::InterruptedLecture => self.activity.ongoing_lecture()?.describe_place(),
-        })
-    }
-
-    /// True during an excursion in which the user has changed nothing. Undo then ends it.
-    pub(super) fn is_excursion_untouched<W: Playable>(&self, cx: &Workspace<W>) -> bool {
-        match find_excursion_origin(self) {
-            Some(ExcursionOrigin::Question(origin)) => origin.is_answer_untouched(cx),
-            // Among several clusters during a lecture, undo goes back one at a time.
-            Some(ExcursionOrigin::InterruptedLecture) if self.should_undo_return_to_previous_screen(cx) => {
-                false
-            }
-            Some(_) => cx.session.user_action_count() == 0,
-            None => false,
-        }
-    }
-
-    /// Returns to the place at which the current excursion has begun.
-    pub(crate) fn end_excursion<W: Playable>(&mut self, cx: &mut Workspace<W>) {
-        match find_excursion_origin(self) {
-            Some(ExcursionOrigin::Question(_)) => return_from_answer(self, cx),
-            Some(ExcursionOrigin::PreviousScreen(_)) => self.return_to_previous_screen(cx),
-            Some(ExcursionOrigin::InterruptedLecture) => self.resume_interrupted_lecture(cx),
-            None => {}
-        }
-    }
-
-    /// Returns to the slide at which a lecture was interrupted. That ends all excursions from it.
-    pub(crate) fn resume_interrupted_lecture<W: Playable>(&mut self, cx: &mut Workspace<W>) {
-        // The lecture replaces the user's cluster, so that cluster must be saved first.
-        if let Err(error) = cx.save_before_opening() {
-            return cx.show_error(error);
-        }
-
-        if let Some(lecture) = self.activity.ongoing_lecture() {
-            let mut lecture = lecture.clone_for_resuming();
-            lecture.resume(cx);
-            self.activity = UserActivity::Lecture(lecture);
-            self.search_visit = None;
-            self.answer_origin = None;
-        }
+    if let Some(lecture) = navigator.activity.ongoing_lecture() {
+        let mut lecture = lecture.clone_for_resuming();
+        lecture.resume(cx);
+        navigator.activity = UserActivity::Lecture(lecture);
+        navigator.search_visit = None;
+        navigator.answer_origin = None;
     }
 }
 
 /// Returns the origin of the innermost excursion.
 fn find_excursion_origin(navigator: &Navigator) -> Option<ExcursionOrigin<'_>> {
-    if let Some(origin) = navigator.find_origin_of_shown_answer() {
+    if let Some(origin) = find_origin_of_shown_answer(navigator) {
         return Some(ExcursionOrigin::Question(origin));
     }
 

@@ -11,7 +11,7 @@ use raft_play_files::teaching::possible::{Answer, Question, State};
 use raft_simulator::playground::ServerNames;
 
 use super::Navigator;
-use super::excursion::AnswerOrigin;
+use super::excursion::{self, AnswerOrigin};
 use super::opening::NavigationKind;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
@@ -328,7 +328,7 @@ impl Navigator {
             is_still_wanted && time_limit.as_ref().is_none_or(|has_time_left| has_time_left())
         };
 
-        // The cluster has only one of the logs that `?` stands for, so its answer could be wrong.
+        // The cluster has only one of the possible logs for `?`, so its answer could be wrong.
         if let Some(typed_logs) = find_logs_with_unknowns(&self.activity, cx) {
             let unnamed_logs = typed_logs.clone().without_custom_names();
             return Ok(SearchOutcome {
@@ -358,7 +358,7 @@ impl Navigator {
 
         if can_branch {
             // After several questions in a row, the way back leads to the first one.
-            if self.find_origin_of_shown_answer().is_none() {
+            if excursion::find_origin_of_shown_answer(self).is_none() {
                 self.answer_origin = AnswerOrigin::capture(self, cx).map(Box::new);
             }
             self.set_lecture_aside();

@@ -4,7 +4,7 @@ use raft_play_files::save::SavedRun;
 
 use super::look_up::SearchResultVisitStage;
 use super::opening::NavigationKind;
-use super::{Navigator, SuspendedScreen};
+use super::{Navigator, SuspendedScreen, excursion};
 use crate::activity::UserActivity;
 use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
@@ -26,8 +26,8 @@ impl Navigator {
     pub(crate) fn undo_last_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if slides::can_return_to_left_run(cx, &self.activity) {
             slides::return_to_left_run(cx, &mut self.activity);
-        } else if self.is_excursion_untouched(cx) {
-            self.end_excursion(cx);
+        } else if excursion::is_excursion_untouched(self, cx) {
+            excursion::end_excursion(self, cx);
         } else if self.should_undo_return_to_previous_screen(cx) {
             self.return_to_previous_screen(cx);
         } else if self.can_undo_answer(cx) {
@@ -40,7 +40,7 @@ impl Navigator {
     /// True if [`undo_last_step`](Self::undo_last_step) has something to return to or to take back.
     pub(crate) fn can_undo<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         slides::can_return_to_left_run(cx, &self.activity)
-            || self.is_excursion_untouched(cx)
+            || excursion::is_excursion_untouched(self, cx)
             || self.should_undo_return_to_previous_screen(cx)
             || self.can_undo_answer(cx)
             || !cx.session.commands().is_empty()

@@ -8,6 +8,7 @@ use crate::draw::messages;
 use crate::draw::theme::glyph;
 use crate::input::keymap;
 use crate::input::palette::format_highlighted_usage;
+use crate::state::assignment::Assignment;
 use crate::state::message_list::MessageList;
 use crate::state::overlay::{ProgressRow, TaskProgress};
 use crate::state::search::{SearchResult, SearchSession};
@@ -31,7 +32,7 @@ pub struct Dialog {
     /// If the choices are sliders, the position of each and its last position. `←` and `→` move the
     /// selected one.
     pub tracks: Vec<(usize, usize)>,
-    /// Details of the selected choice.
+    /// Details of the question, or of the selected choice.
     pub details: Vec<String>,
     /// Why the last input was refused.
     pub error: Option<String>,
@@ -96,6 +97,18 @@ impl Dialog {
             title: title.to_owned(),
             input: field.value().to_owned(),
             ..Self::default()
+        }
+    }
+
+    /// Asks for a value to write. The dialog covers the panel of a task, so it repeats the open goals.
+    pub(super) fn for_value(field: &Input, task: Option<&Assignment>) -> Self {
+        let goals = task.iter().flat_map(|task| &task.goals);
+        Self {
+            details: goals
+                .filter(|(_, is_met)| !is_met)
+                .map(|(goal, _)| format!("Goal: {goal}"))
+                .collect(),
+            ..Self::with_text_field("Propose a value, for example x=7", field)
         }
     }
 

@@ -86,7 +86,7 @@ pub(super) fn create_unreadable_disk() -> SimulatedDisk {
     SimulatedDisk::from_contents(BTreeMap::from(files)).expect("the names are valid")
 }
 
-/// True for a disk from [`create_unreadable_disk`]. It must never replace the files that it stands for.
+/// True for a disk from [`create_unreadable_disk`]. It must never replace the real files.
 pub(super) fn is_unreadable_disk(disk: &SimulatedDisk) -> bool {
     disk.used() == 0 && disk.contents().keys().eq(UNREADABLE_FILES)
 }
