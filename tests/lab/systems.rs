@@ -22,8 +22,8 @@ fn a_program_inherits_only_the_listed_variables() {
     if lacks_python() {
         return;
     }
-    let spy =
-        "import os\nopen('seen', 'w').write(os.environ.get('COURSE_TOKEN', '') + os.environ['VERBOSE'])";
+    // Several copies run at once. One that is stopped early must not erase what the others have written.
+    let spy = "import os\nopen('seen', 'a').write(os.environ.get('COURSE_TOKEN', '') + os.environ['VERBOSE'] + ' ')";
     let folder = folder_with(&[("raft.py", spy)]);
     let mut lab = isolated_program();
     lab.args(["lab", "1", "--", python(), "raft.py"]);
@@ -32,7 +32,10 @@ fn a_program_inherits_only_the_listed_variables() {
         command.env("COURSE_TOKEN", "secret").env("VERBOSE", "1");
         ended(&mut command, folder.path());
         let seen = folder.path().join("seen");
-        assert_eq!(std::fs::read_to_string(&seen).unwrap(), "1");
+        let text = std::fs::read_to_string(&seen).unwrap();
+        let mut values: Vec<&str> = text.split_whitespace().collect();
+        values.dedup();
+        assert_eq!(values, ["1"]);
         std::fs::remove_file(seen).unwrap();
     }
 }
