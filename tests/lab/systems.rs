@@ -23,7 +23,9 @@ fn a_program_inherits_only_the_listed_variables() {
         return;
     }
     // Several copies run at once. One that is stopped early must not erase what the others have written.
-    let spy = "import os\nopen('seen', 'a').write(os.environ.get('COURSE_TOKEN', '') + os.environ['VERBOSE'] + ' ')";
+    let spy = "import os\n\
+        values = os.environ.get('COURSE_TOKEN', '') + os.environ['VERBOSE']\n\
+        open('seen', 'a').write(values + ' ')";
     let folder = folder_with(&[("raft.py", spy)]);
     let mut lab = isolated_program();
     lab.args(["lab", "1", "--", python(), "raft.py"]);
