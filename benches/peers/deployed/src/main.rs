@@ -1,99 +1,83 @@
-//! Three servers with TCP and synced files, as an engineer would deploy raft-play or openraft.
+//! Servers with TCP and synced files, as an engineer would deploy raft-play or openraft.
 //!
-//! Without further options, it measures raft-play. With `--openraft-batches N`, it measures openraft, whose
-//! user packs the waiting commands into one entry, and has up to N such entries open.
+//! It measures raft-play, or openraft with `--openraft-batches N`. The user of openraft packs the waiting
+//! commands into one entry, and has up to N such entries open.
+//!
+//! | option | effect |
+//! |---|---|
+//! | `--nodes N`, `--inflight N` | the numbers of servers and of callers |
+//! | `--value digits\|json\|list\|bytes` | the value in each command |
+//! | `--reads N` | linearizable reads for each write, on average |
+//! | `--pause-us N` | the longest random pause of a caller before a request |
+//! | `--at-follower yes`, `--tls yes`, `--snapshots yes` | only for raft-play |
 
+mod load;
 mod with_openraft;
 mod with_raft_play;
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use peers_common::{Args, Hist, Outcome, die, report_extra};
+use peers_common::{Args, die, report_extra};
 use serde::{Deserialize, Serialize};
 
-const SERVERS: [u64; 3] = [1, 2, 3];
-const KEYS: u64 = 10_000;
+use crate::load::Load;
+
 const WARM_UP: Duration = Duration::from_millis(500);
 /// The longest wait for a leader, and for the followers at the end.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[expect(clippy::enum_variant_names, reason = "they differ only in their values")]
 enum Command {
-    Put { key: String, value: String },
-}
-
-impl Command {
-    /// Returns a command with a key of 16 bytes and a value of 100.
-    fn numbered(number: u64) -> Self {
-        let key = format!("key-{:012}", number % KEYS);
-        let value = format!("{number:020}").repeat(5);
-        Self::Put { key, value }
-    }
+    Put {
+        key: String,
+        value: String,
+    },
+    PutList {
+        key: String,
+        value: Vec<u8>,
+    },
+    PutBytes {
+        key: String,
+        #[serde(with = "serde_bytes")]
+        value: Vec<u8>,
+    },
 }
 
 /// The state machine of both sides.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Store {
-    values: HashMap<String, String>,
+    values: HashMap<String, serde_bytes::ByteBuf>,
     revision: u64,
 }
 
 impl Store {
     /// Returns the number of commands so far.
-    fn execute(&mut self, Command::Put { key, value }: Command) -> u64 {
-        self.values.insert(key, value);
+    fn execute(&mut self, command: Command) -> u64 {
+        let (key, value) = match command {
+            Command::Put { key, value } => (key, value.into_bytes()),
+            Command::PutList { key, value } | Command::PutBytes { key, value } => (key, value),
+        };
+        self.values.insert(key, value.into());
         self.revision += 1;
         self.revision
     }
 }
 
-trait Writer: Clone + Send + 'static {
-    /// Returns the command's answer, and panics on any error.
+/// Sends requests to one server, and panics on any error.
+trait Caller: Clone + Send + Sync + 'static {
+    /// Returns the command's answer.
     fn write(&self, command: Command) -> impl Future<Output = u64> + Send;
+    /// The read is linearizable.
+    fn read_revision(&self) -> impl Future<Output = u64> + Send;
 }
 
 trait Cluster {
-    fn writer(&self) -> impl Writer;
-    /// Returns the revision of each server, with the leader's first. Waits for followers to reach the leader's.
-    /// Panics if the leader has changed, or if a snapshot was taken.
+    fn caller(&self) -> impl Caller;
+    /// Returns the revision of each server. Waits for followers to reach the leader's.
+    /// Panics if the leader has changed.
     async fn revisions(&self) -> Vec<u64>;
-}
-
-/// Starts commands for `time`, and waits for the last of them. Also returns the sum of their answers.
-async fn write_for(writer: &impl Writer, tasks: u64, time: Duration) -> (Outcome, u64) {
-    let begun = Instant::now();
-    let start = |task| {
-        let writer = writer.clone();
-        tokio::spawn(async move {
-            let mut latencies = Vec::new();
-            let mut answer_sum = 0;
-            let mut now = Instant::now();
-            while now - begun < time {
-                let number = task + tasks * latencies.len() as u64;
-                answer_sum += writer.write(Command::numbered(number)).await;
-                let sent = std::mem::replace(&mut now, Instant::now());
-                latencies.push(now - sent);
-            }
-            (latencies, answer_sum)
-        })
-    };
-
-    let mut results = Vec::new();
-    for task in (0..tasks).map(start).collect::<Vec<_>>() {
-        results.push(task.await.unwrap());
-    }
-
-    let mut outcome = Outcome {
-        proposals: 0,
-        elapsed: begun.elapsed(),
-        hist: Hist::default(),
-    };
-    for latency in results.iter().flat_map(|(latencies, _)| latencies) {
-        outcome.proposals += 1;
-        outcome.hist.record(*latency);
-    }
-    (outcome, results.iter().map(|(_, answer_sum)| answer_sum).sum())
 }
 
 /// Warms up, measures, checks that each server has executed each command once, and prints the result.
@@ -101,17 +85,21 @@ async fn measure(name: &str, cluster: impl Cluster, args: &Args) {
     let Some(time) = args.deadline() else {
         die("this driver needs --seconds");
     };
-    let writer = cluster.writer();
-    let tasks = args.inflight as u64;
-    let (warm_up, earlier_sum) = write_for(&writer, tasks, WARM_UP).await;
-    let (outcome, answer_sum) = write_for(&writer, tasks, time).await;
+    let (load, caller) = (Load::from_args(args), cluster.caller());
+    let warm_up = load.run_callers(&caller, WARM_UP).await;
+    let begun = Instant::now();
+    let tally = load.run_callers(&caller, time).await;
+    let elapsed = begun.elapsed();
 
     // The answers must be 1, 2, 3 and so on.
-    let acknowledged = warm_up.proposals + outcome.proposals;
-    assert_eq!(cluster.revisions().await, [acknowledged; 3]);
-    assert_eq!(earlier_sum + answer_sum, acknowledged * (acknowledged + 1) / 2);
+    let acknowledged = warm_up.writes + tally.writes;
+    assert_eq!(cluster.revisions().await, vec![acknowledged; args.nodes]);
+    assert_eq!(
+        warm_up.answer_sum + tally.answer_sum,
+        acknowledged * (acknowledged + 1) / 2
+    );
 
-    report_extra(name, "deployed", args, &outcome, "");
+    report_extra(name, "deployed", args, &tally.into_outcome(elapsed), "");
 }
 
 #[tokio::main]
@@ -120,11 +108,14 @@ async fn main() {
     let folder = tempfile::tempdir_in(&args.dir).unwrap();
     match args.opt_u64("openraft-batches", 0) as usize {
         0 => {
-            let servers = with_raft_play::Servers::start(folder.path()).await;
+            let servers = with_raft_play::Servers::start(folder.path(), &args).await;
             measure("raft-play-handle", servers, &args).await;
         }
         open_batches => {
-            let servers = with_openraft::Servers::start(folder.path(), open_batches).await;
+            if with_raft_play::OWN_OPTIONS.iter().any(|name| args.opt_bool(name, false)) {
+                die("--at-follower, --tls and --snapshots are only for raft-play");
+            }
+            let servers = with_openraft::Servers::start(folder.path(), args.nodes, open_batches).await;
             measure("openraft", servers, &args).await;
         }
     }

@@ -21,7 +21,7 @@ use openraft::{
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use crate::{Cluster, Command, PATIENCE, SERVERS, Store, Writer};
+use crate::{Caller, Cluster, Command, PATIENCE, Store};
 
 // openraft clones an entry for each follower and for the state machine. The `Arc` makes that cheap.
 openraft::declare_raft_types!(pub(crate) Types: D = Arc<Vec<Command>>, R = Vec<u64>);
@@ -38,7 +38,7 @@ struct StateMachine {
     store: Store,
     applied: Option<LogId<u64>>,
     membership: StoredMembership<u64, BasicNode>,
-    /// A copy of the store's revision, for the final check.
+    /// A copy of the store's revision, for reads.
     revision: Arc<AtomicU64>,
 }
 
@@ -102,13 +102,22 @@ type Waiting = (Command, oneshot::Sender<u64>);
 
 /// Passes commands to [`write_batches`].
 #[derive(Clone)]
-struct BatchingClient(mpsc::UnboundedSender<Waiting>);
+struct BatchingClient {
+    commands: mpsc::UnboundedSender<Waiting>,
+    leader: Raft,
+    revision: Arc<AtomicU64>,
+}
 
-impl Writer for BatchingClient {
+impl Caller for BatchingClient {
     async fn write(&self, command: Command) -> u64 {
         let (sender, answer) = oneshot::channel();
-        self.0.send((command, sender)).unwrap();
+        self.commands.send((command, sender)).unwrap();
         answer.await.unwrap()
+    }
+
+    async fn read_revision(&self) -> u64 {
+        self.leader.ensure_linearizable().await.unwrap();
+        self.revision.load(Ordering::Acquire)
     }
 }
 
@@ -144,7 +153,7 @@ pub struct Servers {
 }
 
 impl Servers {
-    pub async fn start(directory: &Path, open_batches: usize) -> Self {
+    pub async fn start(directory: &Path, count: usize, open_batches: usize) -> Self {
         let config = Config {
             // This is also the timeout of each request. And a leader sends no heartbeats while it works through its
             // waiting writes, with one sync each. Long timers keep both from disturbing a run.
@@ -158,7 +167,7 @@ impl Servers {
         let config = Arc::new(config.validate().unwrap());
 
         let (mut servers, mut members) = (Vec::new(), BTreeMap::new());
-        for id in SERVERS {
+        for id in 1..=count as u64 {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             members.insert(id, BasicNode::new(listener.local_addr().unwrap()));
 
@@ -172,7 +181,7 @@ impl Servers {
             servers.push((raft, revision));
         }
 
-        let leader = servers[0].0.clone();
+        let (leader, revision) = servers[0].clone();
         leader.initialize(members).await.unwrap();
         let term = leader
             .wait(Some(PATIENCE))
@@ -181,9 +190,13 @@ impl Servers {
             .unwrap()
             .current_term;
 
-        let (sender, queue) = mpsc::unbounded_channel();
-        tokio::spawn(write_batches(leader, queue, open_batches));
-        let client = BatchingClient(sender);
+        let (commands, queue) = mpsc::unbounded_channel();
+        tokio::spawn(write_batches(leader.clone(), queue, open_batches));
+        let client = BatchingClient {
+            commands,
+            leader,
+            revision,
+        };
         Self {
             servers,
             client,
@@ -193,7 +206,7 @@ impl Servers {
 }
 
 impl Cluster for Servers {
-    fn writer(&self) -> impl Writer {
+    fn caller(&self) -> impl Caller {
         self.client.clone()
     }
 
