@@ -17,19 +17,31 @@ const QUICK_SYNC: Duration = Duration::from_millis(20);
 /// The disk counts as quick after this number of quick syncs in a row.
 const QUICK_STREAK: u32 = 32;
 
-/// The number of quick syncs in a row, up to [`QUICK_STREAK`]. Only one thread syncs at a time.
-#[derive(Clone, Default)]
-pub(crate) struct QuickSyncStreak(Arc<AtomicU32>);
+/// How long the latest syncs took. Only one thread syncs at a time.
+#[derive(Default)]
+pub(crate) struct RecentSyncs {
+    /// The number of quick syncs in a row, up to [`QUICK_STREAK`].
+    quick_streak: AtomicU32,
+    last_micros: AtomicU32,
+}
 
-impl QuickSyncStreak {
-    fn length(&self) -> u32 {
-        self.0.load(Ordering::Relaxed)
+impl RecentSyncs {
+    fn quick_streak(&self) -> u32 {
+        self.quick_streak.load(Ordering::Relaxed)
     }
 
     /// Extends the streak after a quick sync, and resets it after a slow one.
     fn record_sync(&self, time: Duration) {
-        let length = if time < QUICK_SYNC { self.length() + 1 } else { 0 };
-        self.0.store(length.min(QUICK_STREAK), Ordering::Relaxed);
+        let length = if time < QUICK_SYNC {
+            self.quick_streak() + 1
+        } else {
+            0
+        };
+        self.quick_streak
+            .store(length.min(QUICK_STREAK), Ordering::Relaxed);
+
+        let micros = u32::try_from(time.as_micros()).unwrap_or(u32::MAX);
+        self.last_micros.store(micros, Ordering::Relaxed);
     }
 }
 
@@ -38,7 +50,7 @@ pub(crate) enum WalSyncer<S: GroupSync> {
     /// On the main thread, for stores without a disk.
     MainThread,
     /// On the sync thread.
-    SyncThread(Sender<Pending<S>>, QuickSyncStreak),
+    SyncThread(Sender<Pending<S>>, Arc<RecentSyncs>),
 }
 
 /// Channel with the finished syncs, and the sync thread if there is one.
@@ -64,11 +76,11 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
     ) -> io::Result<(Self, FinishedSyncReceiver<S>)> {
         let (writes, pending) = unbounded();
         let (finished, receiver) = unbounded();
-        let streak = QuickSyncStreak::default();
-        let syncer = Self::SyncThread(writes, streak.clone());
+        let recent = Arc::<RecentSyncs>::default();
+        let syncer = Self::SyncThread(writes, Arc::clone(&recent));
         let thread = thread::Builder::new()
             .name(name)
-            .spawn(move || run_syncs(&pending, &finished, &sync_times, &streak))?;
+            .spawn(move || run_syncs(&pending, &finished, &sync_times, &recent))?;
         let thread = Some(thread);
         Ok((syncer, FinishedSyncReceiver { receiver, thread }))
     }
@@ -82,14 +94,24 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
     pub(crate) fn is_quick(&self) -> bool {
         match self {
             Self::MainThread => true,
-            Self::SyncThread(_, streak) => streak.length() == QUICK_STREAK,
+            Self::SyncThread(_, recent) => recent.quick_streak() == QUICK_STREAK,
         }
     }
 
-    /// Counts a sync on the main thread towards [`is_quick`](Self::is_quick).
+    /// Returns the length of the last sync, or `None` without a disk.
+    pub(crate) fn last_sync_time(&self) -> Option<Duration> {
+        let Self::SyncThread(_, recent) = self else {
+            return None;
+        };
+        Some(Duration::from_micros(
+            recent.last_micros.load(Ordering::Relaxed).into(),
+        ))
+    }
+
+    /// Counts a sync on the main thread among the recent ones.
     pub(crate) fn record_main_thread_sync(&self, time: Duration) {
-        if let Self::SyncThread(_, streak) = self {
-            streak.record_sync(time);
+        if let Self::SyncThread(_, recent) = self {
+            recent.record_sync(time);
         }
     }
 
@@ -114,7 +136,7 @@ fn run_syncs<S: GroupSync>(
     pending: &Receiver<Pending<S>>,
     finished: &Sender<Finished<S>>,
     sync_times: &SyncTimeHistogram,
-    streak: &QuickSyncStreak,
+    recent: &RecentSyncs,
 ) {
     for first in yielding::receive_until_closed(pending) {
         let group: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
@@ -123,7 +145,7 @@ fn run_syncs<S: GroupSync>(
         let elapsed = begun.elapsed();
 
         sync_times.record(elapsed);
-        streak.record_sync(elapsed);
+        recent.record_sync(elapsed);
         if let Some(result) = result {
             drop(finished.send(result));
         }

@@ -228,6 +228,28 @@ fn start_with_files(number: u64, directory: &Path, network: &LocalNetwork) -> Se
     Server::start(&options, begin, &folder, Typed::<Ledger>::default(), connect).unwrap()
 }
 
+/// With a disk, leaders and followers hold a batch for callers that may never return.
+#[test]
+fn calls_at_any_server_keep_their_order_while_their_number_changes() {
+    let directory = tempfile::tempdir().unwrap();
+    let cluster = steady::in_directory(3, directory.path(), Typed::<Ledger>::default);
+    let servers = cluster.servers();
+    let mut numbers = 0..;
+
+    for server in servers {
+        let ledger = handle_of::<Ledger>(server);
+        ledger.execute(numbers.next().unwrap()).wait().unwrap();
+        for count in [8, 1, 3, 2, 1] {
+            let mut calls = numbers.by_ref().take(count).map(|number| ledger.execute(number));
+            calls.by_ref().take(count - 1).for_each(send);
+            calls.next().unwrap().wait().unwrap();
+        }
+    }
+
+    let expected: Vec<_> = (0..numbers.start).collect();
+    assert_eq!(read_ledger(&handle_of(&servers[0])), expected);
+}
+
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn no_command_is_lost_or_repeated_amid_cancellations_transfers_and_restarts() {

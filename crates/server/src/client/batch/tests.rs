@@ -67,8 +67,12 @@ fn command(serial: u64) -> SessionCommand {
     }
 }
 
-pub(crate) fn unanswered_batch() -> BatchReply {
-    let (batch, _) = CallBatch::begin(command(1), Instant::now() + HOUR, 1);
+pub(crate) fn unanswered_batch(call_count: u64) -> BatchReply {
+    let expiry = Instant::now() + HOUR;
+    let (batch, _) = CallBatch::begin(command(1), expiry, 1);
+    for serial in 2..=call_count {
+        assert!(batch.try_join(command(serial), expiry).is_ok());
+    }
     BatchReply::new(batch)
 }
 
@@ -236,4 +240,27 @@ fn waker_can_make_another_call() {
     server.answer(&[(1, 0, 10)]);
 
     assert_eq!(server.take_messages(), [[2]]);
+}
+
+#[test]
+fn only_the_call_that_completes_an_awaited_batch_wakes_the_server() {
+    let mut server = TestServer::new();
+    let _first = server.call(1);
+    let Ok(MailboxMessage::Calls(held)) = server.inbox.try_recv() else {
+        panic!("the first call sends a batch");
+    };
+    assert!(held.await_call_count(3));
+
+    let _second = server.call(2);
+    assert!(server.inbox.is_empty());
+    let _later = [3, 4].map(|serial| server.call(serial));
+
+    assert!(matches!(server.inbox.try_recv(), Ok(MailboxMessage::WakeUp)));
+    assert!(server.inbox.is_empty());
+    assert!(!held.await_call_count(3));
+
+    server.batches.take_commands(held);
+    assert_eq!(server.batches.unanswered_count(), 4);
+    server.answer(&[(1, 0, 1), (1, 2, 3)]);
+    assert_eq!(server.batches.unanswered_count(), 2);
 }
