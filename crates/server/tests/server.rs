@@ -1,6 +1,7 @@
 //! Real servers with threads and the real clock.
 
 mod alarm;
+mod cache;
 mod client;
 mod identity;
 mod lost_folder;

@@ -32,6 +32,7 @@ use crate::{ServerOptions, Typed};
 
 const MEMORY_LIMIT: u64 = 64 << 10;
 const KEPT_FOR_FOLLOWERS: u64 = 256 << 10;
+const SPARE_BYTES_MAX: u64 = 1 << 10;
 const VOLUME_BYTES: u64 = 8 << 20;
 const HEARTBEAT: u64 = ELECTION_TIMEOUT / 10;
 
@@ -301,7 +302,7 @@ impl SimulatedHost {
         let cache = self
             .properties
             .has_cache
-            .then(|| EntryCache::with_min_retained_bytes(KEPT_FOR_FOLLOWERS));
+            .then(|| EntryCache::with_limits(KEPT_FOR_FOLLOWERS, SPARE_BYTES_MAX));
         let cached = if cache.is_some() {
             self.options.budget().cache_bytes(&self.options.limits)
         } else {
