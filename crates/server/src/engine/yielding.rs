@@ -94,7 +94,7 @@ pub(crate) fn poll_with_yields<T>(mut try_take: impl FnMut() -> Option<T>) -> Op
     None
 }
 
-/// Records a write to a disk. A large write ends the pauses of all threads.
+/// Records a write of a server's own commands to a disk. A large write ends the pauses of all threads.
 ///
 /// It shows that the time of slow yields went to the server's own clients. Yielding is then worth it, because
 /// being woken for each input would make the batches small.
