@@ -168,6 +168,40 @@ fn shapes() -> impl Strategy<Value = Shape> {
     })
 }
 
+/// Valid and invalid escapes, and the characters that they stand for.
+const TEXT_PIECES: &[&str] = &[
+    "a",
+    "n",
+    "é",
+    "🗳",
+    " ",
+    ",",
+    "'",
+    "\"",
+    "\\",
+    "\n",
+    "\r\n",
+    "\t",
+    "\0",
+    "\\\"",
+    "\\'",
+    "\\\\",
+    "\\n",
+    "\\r",
+    "\\t",
+    "\\0",
+    "\\x41",
+    "\\xc3",
+    "\\xa9",
+    "\\u{e9}",
+    "\\u{d800}",
+    "\\u00e9",
+    "\\/",
+    "\\b",
+    "\\é",
+    "\\\n",
+];
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
@@ -177,9 +211,24 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_escaped_as_ron_escapes_it(characters in vec(any::<char>(), 0..20)) {
-        let text = String::from_iter(characters);
+    fn any_text_is_escaped_as_ron_escapes_it(
+        characters in vec(any::<char>(), 0..20),
+        pieces in vec(prop::sample::select(TEXT_PIECES), 0..8),
+    ) {
+        let text = pieces.concat() + &String::from_iter(characters);
         prop_assert_eq!(round_trip(&text), Ok(ron::to_string(&Some(&text)).unwrap().into_bytes()));
+    }
+
+    #[test]
+    fn whole_and_damaged_escapes_are_read_as_ron_reads_them(pieces in vec(prop::sample::select(TEXT_PIECES), 0..8)) {
+        let pieces = pieces.concat();
+        for length in (0..=pieces.len()).filter(|length| pieces.is_char_boundary(*length)) {
+            let text = &pieces[..length];
+            assert_read_as_by_ron::<String>(&format!("\"{text}"));
+            assert_read_as_by_ron::<String>(&format!("\"{text}\""));
+            assert_read_as_by_ron::<(String, Vec<String>)>(&format!("(\"{text}\",[\"{text}\",\"\\n\"])"));
+            assert_read_as_by_ron::<BTreeMap<String, u8>>(&format!("{{\"{text}\":1}}"));
+        }
     }
 
     #[test]
