@@ -10,6 +10,7 @@ mod lab;
 mod machine;
 mod pressure;
 mod side_files;
+mod stalls;
 mod store;
 
 use std::sync::atomic::Ordering::SeqCst;

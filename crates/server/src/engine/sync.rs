@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
 use raft_consensus::durable::{Finished, GroupSync, Pending};
+use raft_consensus::types::{Configuration, NodeId, majority_of};
 
 use crate::engine::yielding;
 use crate::reporting::report::SyncTimeHistogram;
@@ -43,6 +44,20 @@ impl RecentSyncs {
         let micros = u32::try_from(time.as_micros()).unwrap_or(u32::MAX);
         self.last_micros.store(micros, Ordering::Relaxed);
     }
+}
+
+/// True if a majority remains while this follower and all other spare ones are silent.
+///
+/// Even a disk that was always quick can stall, and servers can share one. If all followers then waited on their
+/// main threads, the leader would hear no majority, and step down. Each follower gets the same answer for each
+/// other one, so they need no agreement.
+pub(crate) fn is_spare_follower(configuration: &Configuration, leader: NodeId, follower: NodeId) -> bool {
+    configuration.electorates().all(|voters| {
+        let spare_count = voters.len().saturating_sub(majority_of(voters));
+        let mut followers = voters.iter().filter(|voter| **voter != leader);
+        let rank = followers.position(|voter| *voter == follower);
+        rank.is_none_or(|rank| rank < spare_count)
+    })
 }
 
 /// Syncs the writes of a server.
@@ -148,6 +163,43 @@ fn run_syncs<S: GroupSync>(
         recent.record_sync(elapsed);
         if let Some(result) = result {
             drop(finished.send(result));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    /// Returns the servers from 1 to 6 whose bits are set.
+    fn servers_in(bits: u64) -> BTreeSet<NodeId> {
+        let numbers = (1..=6).filter(|number| bits >> (number - 1) & 1 == 1);
+        numbers.map(NodeId::new).collect()
+    }
+
+    #[test]
+    fn each_set_of_voters_keeps_a_majority_without_the_spare_followers() {
+        for (new, old) in (1..64).flat_map(|new| (0..64).map(move |old| (new, old))) {
+            let mut configuration = Configuration::of_voters(servers_in(new));
+            configuration.outgoing = (old > 0).then(|| servers_in(old));
+
+            for leader in configuration.all_voters() {
+                let answers = |voter: &&NodeId| {
+                    **voter == leader || !is_spare_follower(&configuration, leader, **voter)
+                };
+                for voters in configuration.electorates() {
+                    let answering_count = voters.iter().filter(answers).count();
+                    assert!(
+                        2 * answering_count > voters.len(),
+                        "{leader} in {configuration:?}"
+                    );
+                    if !configuration.is_joint() {
+                        assert_eq!(answering_count, configuration.majority());
+                    }
+                }
+            }
         }
     }
 }

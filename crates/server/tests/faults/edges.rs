@@ -2,12 +2,11 @@
 
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::atomic::{AtomicBool, AtomicU64};
 
-use raft_consensus::durable::{GroupSync, Store};
+use raft_consensus::RoleName;
 use raft_consensus::types::{Address, ClusterId, NodeId, Term};
-use raft_consensus::{RoleName, durable};
 use raft_server::machine::KeyValue;
 use raft_server::node::{Applying, Sent};
 use raft_server::{Cluster, LocalNetwork, Server, TcpLinks, Transport};
@@ -228,69 +227,4 @@ fn a_long_command_passes_a_slow_link() {
     let after = leader.status().unwrap();
     assert_eq!((after.term, after.leader), (before.term, before.leader));
     assert_eq!(after.last.since(before.last), 2);
-}
-
-/// A slow store whose syncs hang while its flag is set. It counts the hanging ones.
-#[derive(Clone, Default)]
-struct Gated(std::sync::Arc<(AtomicBool, AtomicU64)>);
-
-impl GroupSync for Gated {}
-
-impl Store for Gated {
-    type Sync = Self;
-    type Synced = ();
-    type Error = std::io::Error;
-
-    fn begin(&mut self, _: &durable::Write) -> std::io::Result<Self> {
-        Ok(self.clone())
-    }
-
-    fn sync(store: Self) -> std::io::Result<()> {
-        let (hangs, hanging) = &*store.0;
-        std::thread::sleep(Duration::from_millis(25));
-        hanging.fetch_add(hangs.load(SeqCst).into(), SeqCst);
-        eventually("the disk works again", || (!hangs.load(SeqCst)).then_some(()));
-        Ok(())
-    }
-
-    fn settle(&mut self, (): ()) {}
-}
-
-#[test]
-fn a_follower_with_a_slow_disk_answers_local_reads() {
-    let home = tempfile::tempdir().unwrap();
-    let store = Gated::default();
-    let (cluster, _) = steady::start(3, |options, begin, network| {
-        let folder = home.path().join(options.id.to_string());
-        let (_, content) = super::store::Journal::open(&folder, begin);
-        Server::start_with_store(
-            &options,
-            store.clone(),
-            content,
-            &folder,
-            KeyValue::default(),
-            |mailbox| network.connect(&options, mailbox),
-        )
-    });
-    let servers = cluster.servers();
-    for server in servers {
-        eventually("it has committed", || server.propose_command("x=1").wait().ok());
-    }
-
-    let (hangs, hanging) = &*store.0;
-    hangs.store(true, SeqCst);
-    eventually("all disks hang", || {
-        drop(servers[0].propose_command("x=2"));
-        std::thread::sleep(Duration::from_millis(50));
-        (hanging.load(SeqCst) == 3).then_some(())
-    });
-    let answers = |server: &Server| {
-        server
-            .read_local("x")
-            .wait_timeout(Duration::from_secs(10))
-            .is_ok()
-    };
-    let all_answer = servers.iter().all(answers);
-    hangs.store(false, SeqCst);
-    assert!(all_answer);
 }
