@@ -16,7 +16,7 @@ use raft_play_service::serve::join::ClusterInfoResponse;
 use raft_play_service::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
 use raft_play_service::serve::{
     HTTP_PORT, LISTEN_PORT, ServerRunError, check_options_and_load_secrets, demo, join, output,
-    parse_link_address, read_token, recovery, replace_port_if_in_use, running,
+    parse_link_address, read_token, recovery, running,
 };
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -201,7 +201,12 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
         writeln!(out, "{member} {failure}, so {} continues without it", stored.id)?;
     }
 
+    // At the first start, a default port may be replaced by a free one. A founder with peers must
+    // keep its link port, because the other founders already know that address.
+    let is_founder_with_peers = !stored.has_joined() && !stored.peers.is_empty();
     let one_time = running::OneTimeOptions {
+        may_change_link_port: !stored.has_run && args.listen.is_none() && !is_founder_with_peers,
+        may_change_http_port: !stored.has_run && args.http.is_none(),
         restore: args.restore.as_deref(),
         temporary: args.temporary,
     };
@@ -404,16 +409,6 @@ fn apply_command_line(args: &ServeArgs, mut stored: StoredOptions) -> io::Result
     }
     for (id, address) in &args.peers {
         stored.peers.insert(NodeId::new(*id), address.clone());
-    }
-
-    // At the first start, a default port may be replaced by a free one. A founder with peers must
-    // keep its link port, because the other founders already know that address.
-    let is_founder_with_peers = !stored.has_joined() && !stored.peers.is_empty();
-    if !stored.has_run && args.listen.is_none() && !is_founder_with_peers {
-        stored.listen = stored.listen.map(replace_port_if_in_use);
-    }
-    if !stored.has_run && args.http.is_none() {
-        stored.http = stored.http.map(replace_port_if_in_use);
     }
     Ok(stored)
 }

@@ -10,7 +10,7 @@ pub mod recovery;
 pub mod running;
 pub mod stored;
 
-use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
+use std::net::ToSocketAddrs;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -45,20 +45,26 @@ pub fn parse_link_address(text: &str) -> Result<Address, AddressError> {
     Address::new(text).ok_or(AddressError::Characters)
 }
 
-/// Returns the address, or the same host with another port if this port is in use.
-pub fn replace_port_if_in_use(address: String) -> String {
-    let is_in_use = TcpListener::bind(&address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse);
-    if !is_in_use {
-        return address;
+/// Binds an address. If its port is in use and `may_change_port`, binds any free port of the same host.
+///
+/// Looking for a free port in advance would leave time for another program to take it.
+fn bind_port_or_another<T>(
+    address: &str,
+    may_change_port: bool,
+    bind: impl Fn(&str) -> io::Result<T>,
+) -> io::Result<T> {
+    match bind(address) {
+        Err(error) if may_change_port && error.kind() == io::ErrorKind::AddrInUse => {
+            bind(&replace_port(address, 0))
+        }
+        result => result,
     }
-    let Ok(mut any_port) = address.parse::<SocketAddr>() else {
-        return address;
-    };
+}
 
-    // With port 0, the system chooses a free port.
-    any_port.set_port(0);
-    let free_address = TcpListener::bind(any_port).and_then(|listener| listener.local_addr());
-    free_address.map_or(address, |free_address| free_address.to_string())
+/// Keeps a host name, because a certificate contains it.
+fn replace_port(address: &str, port: u16) -> String {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+    format!("{host}:{port}")
 }
 
 /// The secret and the certificates of a server.
@@ -177,5 +183,29 @@ fn retry_until_timeout<T>(
             }
             result => return result,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn port_in_use_is_replaced_only_if_that_is_allowed() {
+        let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+        let taken = taken.local_addr().unwrap();
+        let bind = |may_change_port| {
+            bind_port_or_another(&taken.to_string(), may_change_port, |address| {
+                TcpListener::bind(address)
+            })
+        };
+
+        let other = bind(true).unwrap().local_addr().unwrap();
+
+        assert_eq!(other.ip(), taken.ip());
+        assert_ne!(other.port(), taken.port());
+        assert_eq!(bind(false).unwrap_err().kind(), io::ErrorKind::AddrInUse);
     }
 }

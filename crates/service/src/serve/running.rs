@@ -19,8 +19,9 @@ use tokio::sync::{mpsc, watch};
 use super::leaderless::advise_leaderless_server;
 use super::stored::{MemberOrigin, StoredOptions};
 use super::{
-    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError,
-    check_options_and_load_secrets, folder, is_loopback, join, listen_error, recovery, retry_until_timeout,
+    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, bind_port_or_another,
+    check_options_and_load_secrets, folder, is_loopback, join, listen_error, recovery, replace_port,
+    retry_until_timeout,
 };
 use crate::http_server;
 use crate::service::{Metrics, Service, ServiceOptions, ServicePolicy, Store};
@@ -38,6 +39,10 @@ pub struct OneTimeOptions<'a> {
     pub restore: Option<&'a Path>,
     /// True if the server leaves the cluster and deletes its files when it stops.
     pub temporary: bool,
+    /// True if the server takes another port for its links when the stored one is in use.
+    pub may_change_link_port: bool,
+    /// The same for HTTP.
+    pub may_change_http_port: bool,
 }
 
 /// Runs a server until `must_stop` is set or the server fails. Prints advice for the user to `out`.
@@ -53,7 +58,10 @@ pub fn run(
     let cannot_listen = |error| listen_error("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();
     let http = stored.http.as_deref().unwrap_or_default();
-    let listener = http_server::bind(http).map_err(|error| listen_error("--http", http, error));
+    let listener = bind_port_or_another(http, one_time.may_change_http_port, |address| {
+        http_server::bind(address)
+    })
+    .map_err(|error| listen_error("--http", http, error));
     let inputs = ServerStartInputs {
         stored: stored.clone(),
         token,
@@ -61,17 +69,21 @@ pub fn run(
         listener,
     };
 
+    let may_change_port = one_time.may_change_link_port;
     match tls {
         None if stored.trust_network => {
-            let links = listen_with_http(&listen, TrustedNetwork, http_requests).map_err(cannot_listen)?;
+            let bind = |address: &str| listen_with_http(address, TrustedNetwork, http_requests.clone());
+            let links = bind_port_or_another(&listen, may_change_port, bind).map_err(cannot_listen)?;
             run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
         None => {
-            let links = listen_with_http(&listen, PlainTcp, http_requests).map_err(cannot_listen)?;
+            let bind = |address: &str| listen_with_http(address, PlainTcp, http_requests.clone());
+            let links = bind_port_or_another(&listen, may_change_port, bind).map_err(cannot_listen)?;
             run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
         Some(tls) => {
-            let links = TcpLinks::with_layer(&listen, tls).map_err(cannot_listen)?;
+            let bind = |address: &str| TcpLinks::with_layer(address, tls.clone());
+            let links = bind_port_or_another(&listen, may_change_port, bind).map_err(cannot_listen)?;
             run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
     }
@@ -119,10 +131,12 @@ fn run_with_links<L: StreamLayer>(
         stored.private_reads.get_or_insert(true);
     }
 
-    // Store the actual port, so that the server uses it again. Keep a host name, because a
-    // certificate contains it.
-    if let Some((host, _)) = stored.listen.as_ref().and_then(|listen| listen.rsplit_once(':')) {
-        stored.listen = Some(format!("{host}:{}", links.local_address().port()));
+    // Store the actual ports, so that the server uses them again.
+    let link_port = links.local_address().port();
+    stored.listen = stored.listen.map(|listen| replace_port(&listen, link_port));
+    if one_time.may_change_http_port {
+        let http_port = listener.local_addr()?.port();
+        stored.http = stored.http.map(|http| replace_port(&http, http_port));
     }
     let options = stored.server_options()?;
     let own_address = &options.address;
