@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
-"""Measures raft-play and its peers alternately. docs/PERFORMANCE.md says what to build first."""
+"""Measures raft-play and its peers alternately. docs/PERFORMANCE.md says what to build first.
+
+With arguments, it measures only the rows whose names contain one of them.
+"""
 
 from __future__ import annotations
 
 import json
 import re
 import subprocess
+import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -18,9 +22,19 @@ from urllib.request import ProxyHandler, build_opener
 HERE = Path(__file__).resolve().parent
 OWN = HERE / "../../target/dist/raft-play"
 PEERS = HERE / "target/release"
-ROUNDS = 11
+ROUNDS = 7
+CLIENT_COUNTS = (1, 8, 64, 1024)
 ELECTION_SECONDS = 3
 WRITES = "--payload 256 --seconds 3"
+# Further loads for a `Handle` as deployed, each with its number of clients.
+LOADS = [
+    ("--pause-us 2000", 8),
+    ("--nodes 5", 64),
+    ("--reads 9", 64),
+    ("--value json", 64),
+    ("--value list", 64),
+    ("--value base64", 64),
+]
 
 # Commits per second, and the 99th percentile of their latency in milliseconds.
 Result = tuple[float, float]
@@ -62,14 +76,18 @@ def etcd(clients: int) -> Result:
         return driver(PEERS / "peer-etcd", f"{WRITES} --endpoints {','.join(urls)}", clients)
 
 
-def batching_openraft(clients: int) -> Result:
+def batching_openraft(load: str, clients: int) -> Result:
     """Returns the better result, with one or with two open batches."""
-    options = [f"--seconds 1 --openraft-batches {batches}" for batches in (1, 2)]
+    # bincode stores bytes as they are, so its user needs no Base64.
+    load = load.replace("base64", "bytes")
+    options = [f"--seconds 1 {load} --openraft-batches {batches}" for batches in (1, 2)]
     return max(driver(PEERS / "peers-deployed", words, clients) for words in options)
 
 
-def compare(name: str, own: Measure, peer: Measure) -> None:
-    for clients in (1, 64, 1024):
+def compare(name: str, own: Measure, peer: Measure, client_counts: Sequence[int] = CLIENT_COUNTS) -> None:
+    if not any(part in name for part in sys.argv[1:] or [""]):
+        return
+    for clients in client_counts:
         rounds = [(*own(clients), *peer(clients)) for _ in range(ROUNDS)]
         rate, p99, peer_rate, peer_p99 = map(median, zip(*rounds))
         low, _, high = quantiles(turn[0] / turn[2] for turn in rounds)
@@ -89,7 +107,9 @@ def main() -> None:
     ]:
         compare(name, partial(driver, OWN, f"bench {work} {own}"), partial(driver, PEERS / program, f"{work} {peer}"))
     compare("handle", partial(driver, PEERS / "own-handle", work), partial(driver, PEERS / "peer-openraft", work))
-    compare("handle, deployed", partial(driver, PEERS / "peers-deployed", "--seconds 1"), batching_openraft)
+    for load, client_counts in [("", CLIENT_COUNTS), *((load, (clients,)) for load, clients in LOADS)]:
+        handle = partial(driver, PEERS / "peers-deployed", f"--seconds 1 {load}")
+        compare(f"handle, deployed {load}".strip(), handle, partial(batching_openraft, load), client_counts)
     compare("service", service, etcd)
 
 

@@ -20,6 +20,8 @@ enum ValueKind {
     List,
     /// The same bytes, marked with `serde_bytes`.
     Bytes,
+    /// The same bytes, as a string in Base64.
+    Base64,
 }
 
 impl ValueKind {
@@ -41,6 +43,10 @@ impl ValueKind {
                 Command::Put { key, value }
             }
             Self::List => Command::PutList {
+                key,
+                value: draw_bytes(),
+            },
+            Self::Base64 => Command::PutBase64 {
                 key,
                 value: draw_bytes(),
             },
@@ -95,7 +101,8 @@ impl Load {
             "json" => ValueKind::Json,
             "list" => ValueKind::List,
             "bytes" => ValueKind::Bytes,
-            _ => die("--value is digits, json, list or bytes"),
+            "base64" => ValueKind::Base64,
+            _ => die("--value is digits, json, list, bytes or base64"),
         };
         Self {
             callers: args.inflight as u64,

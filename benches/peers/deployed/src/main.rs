@@ -6,7 +6,7 @@
 //! | option | effect |
 //! |---|---|
 //! | `--nodes N`, `--inflight N` | the numbers of servers and of callers |
-//! | `--value digits\|json\|list\|bytes` | the value in each command |
+//! | `--value digits\|json\|list\|bytes\|base64` | the value in each command |
 //! | `--reads N` | linearizable reads for each write, on average |
 //! | `--pause-us N` | the longest random pause of a caller before a request |
 //! | `--at-follower yes`, `--tls yes`, `--snapshots yes` | only for raft-play |
@@ -20,6 +20,8 @@ use std::time::{Duration, Instant};
 
 use peers_common::{Args, die, report_extra};
 use serde::{Deserialize, Serialize};
+use serde_with::As;
+use serde_with::base64::Base64;
 
 use crate::load::Load;
 
@@ -43,6 +45,11 @@ enum Command {
         #[serde(with = "serde_bytes")]
         value: Vec<u8>,
     },
+    PutBase64 {
+        key: String,
+        #[serde(with = "As::<Base64>")]
+        value: Vec<u8>,
+    },
 }
 
 /// The state machine of both sides.
@@ -57,7 +64,9 @@ impl Store {
     fn execute(&mut self, command: Command) -> u64 {
         let (key, value) = match command {
             Command::Put { key, value } => (key, value.into_bytes()),
-            Command::PutList { key, value } | Command::PutBytes { key, value } => (key, value),
+            Command::PutList { key, value }
+            | Command::PutBytes { key, value }
+            | Command::PutBase64 { key, value } => (key, value),
         };
         self.values.insert(key, value.into());
         self.revision += 1;
@@ -112,7 +121,10 @@ async fn main() {
             measure("raft-play-handle", servers, &args).await;
         }
         open_batches => {
-            if with_raft_play::OWN_OPTIONS.iter().any(|name| args.opt_bool(name, false)) {
+            if with_raft_play::OWN_OPTIONS
+                .iter()
+                .any(|name| args.opt_bool(name, false))
+            {
                 die("--at-follower, --tls and --snapshots are only for raft-play");
             }
             let servers = with_openraft::Servers::start(folder.path(), args.nodes, open_batches).await;

@@ -106,7 +106,8 @@ fn start_servers(
         let begin = Begin::Found(Configuration::of_voters(ids.clone()));
         let folder = directory.join(format!("s{}", id.number()));
         let machine = Typed::<Store>::default();
-        servers.push(Server::start(&options, begin, &folder, machine, |mailbox| links.open(mailbox)).unwrap());
+        servers
+            .push(Server::start(&options, begin, &folder, machine, |mailbox| links.open(mailbox)).unwrap());
     }
     servers
 }

@@ -2,6 +2,7 @@
 //! with one put outstanding, spread over gRPC connections to the leader-first
 //! endpoint list. Endpoints: --endpoints or $ETCD_ENDPOINTS, comma separated.
 //! With `--http HOST:PORT`, the same load goes to a server of raft-play instead.
+//! `--reads N` and `--pause-us N` are as in `deployed`. With `--at-follower yes`, etcd's clients avoid its leader.
 
 mod target;
 
@@ -21,6 +22,8 @@ async fn phase(
     max: Option<Duration>,
 ) -> Outcome {
     let budget = Arc::new(AtomicU64::new(0));
+    let reads_per_write = a.opt_u64("reads", 0);
+    let pause_max = Duration::from_micros(a.opt_u64("pause-us", 0));
     let start = Instant::now();
     let tasks: Vec<_> = targets
         .drain(..)
@@ -31,10 +34,17 @@ async fn phase(
                 let mut n = 0u64;
                 let mut t = Instant::now();
                 while max.is_none_or(|m| t - start < m) && budget.fetch_add(1, Ordering::Relaxed) < limit {
+                    if !pause_max.is_zero() {
+                        tokio::time::sleep(pause_max.mul_f64(fastrand::f64())).await;
+                        t = Instant::now();
+                    }
                     let id = next.fetch_add(1, Ordering::Relaxed);
-                    kv.put(format!("k{:05}", id % 10_000), payload(id, len))
-                        .await
-                        .unwrap();
+                    let key = format!("k{:05}", id % 10_000);
+                    if fastrand::u64(0..=reads_per_write) == 0 {
+                        kv.put(key, payload(id, len)).await.unwrap();
+                    } else {
+                        kv.get(key).await.unwrap();
+                    }
                     let now = Instant::now();
                     h.record(now - t);
                     t = now;
@@ -68,19 +78,21 @@ async fn etcd(a: &Args) -> Vec<Target> {
     if eps.is_empty() {
         peers_common::die("no --endpoints and no $ETCD_ENDPOINTS");
     }
-    // All load goes to the leader, as a well-tuned client would.
-    let mut leader = None;
+    // All load goes to one server. A well-tuned client would choose the leader.
+    let wants_leader = !a.opt_bool("at-follower", false);
+    let mut server = None;
     for e in &eps {
         let mut c = Client::connect([e], None).await.unwrap();
         let s = c.status().await.unwrap();
-        if s.leader() == s.header().unwrap().member_id() {
-            leader = Some(e.clone());
+        let is_leader = s.leader() == s.header().unwrap().member_id();
+        if is_leader == wants_leader {
+            server = Some(e.clone());
         }
     }
-    let leader = leader.expect("no leader");
+    let server = server.expect("no server has that role");
     let mut clients = vec![];
     for _ in 0..a.opt_u64("conns", 8).min(a.inflight as u64) {
-        clients.push(Client::connect([&leader], None).await.unwrap());
+        clients.push(Client::connect([&server], None).await.unwrap());
     }
     let target = |i: usize| Target::Etcd(Box::new(clients[i % clients.len()].kv_client()));
     (0..a.inflight).map(target).collect()

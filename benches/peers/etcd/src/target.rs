@@ -1,8 +1,8 @@
-//! The two services, behind one way to write.
+//! The two services, behind one way to write and to read.
 
 use anyhow::{ensure, Result};
 use etcd_client::KvClient;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 
 pub enum Target {
@@ -35,6 +35,31 @@ impl Target {
                 let mut answer = String::new();
                 while stream.read_line(&mut answer).await? > 2 {}
                 ensure!(answer.starts_with("HTTP/1.1 20"), "{answer}");
+            }
+        }
+        Ok(())
+    }
+
+    /// The read is linearizable. The key may be missing.
+    pub async fn get(&mut self, key: String) -> Result<()> {
+        match self {
+            Self::Etcd(client) => drop(client.get(key, None).await?),
+            Self::Http(stream) => {
+                let head = format!("GET /kv/{key} HTTP/1.1\r\nhost: localhost\r\n\r\n");
+                stream.write_all(head.as_bytes()).await?;
+                let mut answer = String::new();
+                while stream.read_line(&mut answer).await? > 2 {}
+                ensure!(
+                    matches!(answer.split(' ').nth(1), Some("200" | "404")),
+                    "{answer}"
+                );
+
+                let length = answer
+                    .lines()
+                    .find_map(|line| line.strip_prefix("content-length: "));
+                stream
+                    .read_exact(&mut vec![0; length.unwrap_or("0").parse()?])
+                    .await?;
             }
         }
         Ok(())
