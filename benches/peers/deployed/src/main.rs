@@ -30,7 +30,6 @@ const WARM_UP: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[expect(clippy::enum_variant_names, reason = "they differ only in their values")]
 enum Command {
     Put {
         key: String,

@@ -95,6 +95,7 @@ pub struct Peer {
 }
 
 impl Peer {
+    #[expect(clippy::result_large_err, reason = "openraft defines the error")]
     async fn call<T: DeserializeOwned>(&mut self, request: Request) -> Called<T> {
         let response: Result<T, RaftError<u64>> =
             self.exchange(request).await.map_err(|e| NetworkError::new(&e))?;
