@@ -1,4 +1,4 @@
-//! What the callers do: their commands, their reads and their pauses.
+//! The commands, reads and pauses of the callers.
 
 use std::time::{Duration, Instant};
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use peers_common::Args;
 use raft_server::consensus::{Compaction, RoleName};
-use raft_server::types::{Address, Configuration, NodeId, Term};
+use raft_server::types::{Address, Configuration, LogIndex, NodeId, Term};
 use raft_server::{
     Begin, Handle, Machine, MutualTls, PlainTcp, Server, ServerOptions, StreamLayer, TcpLinks, Typed,
 };
@@ -40,6 +40,7 @@ pub struct Servers {
     /// The server of the callers is first.
     servers: Vec<Server>,
     term: Term,
+    has_snapshots: bool,
 }
 
 impl Servers {
@@ -62,6 +63,7 @@ impl Servers {
                 return Self {
                     servers,
                     term: status.term,
+                    has_snapshots,
                 };
             }
             assert!(begun.elapsed() < PATIENCE, "no leader");
@@ -124,7 +126,11 @@ impl Cluster for Servers {
             let handle = server.handle::<Store>().unwrap().with_timeout(PATIENCE);
             revisions.push(handle.read_revision().await);
 
-            assert_eq!(server.status().unwrap().term, self.term, "an election happened");
+            let status = server.status().unwrap();
+            assert_eq!(status.term, self.term, "an election happened");
+            if !self.has_snapshots {
+                assert_eq!(status.snapshot, LogIndex::GENESIS, "a snapshot was taken");
+            }
         }
         revisions
     }

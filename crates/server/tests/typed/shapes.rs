@@ -168,7 +168,7 @@ fn shapes() -> impl Strategy<Value = Shape> {
     })
 }
 
-/// Valid and invalid escapes, and the characters that they stand for.
+/// Valid escapes, invalid escapes and unescaped characters.
 const TEXT_PIECES: &[&str] = &[
     "a",
     "n",
