@@ -1,17 +1,16 @@
-//! The log of a real server. It leaves its slow writes to the sync thread, and other threads can read it.
+//! The log of a real server. It *defers* each write to the thread that syncs it, and other threads can read it.
 //!
-//! A new segment needs several syncs before its first batch. On the main thread, they would delay the
-//! heartbeats until the leader is replaced. So such writes are *deferred* to the sync thread. Other writes
-//! stay on the main thread, so that they overlap with a sync.
+//! So a leader sends its entries before it encodes and writes them. A write can also take long: a new segment
+//! needs several syncs, and a busy disk blocks even small writes. That must not delay the heartbeats.
 
 #![expect(
     clippy::disallowed_types,
-    reason = "the main thread never waits for this lock"
+    reason = "the main thread takes this lock only when it may wait for the disk"
 )]
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
 use raft_consensus::Persistent;
@@ -22,17 +21,12 @@ use raft_consensus::types::{Configuration, Entries, LogIndex, LogPosition, Snaps
 use crate::node::cache::last_to_evict;
 use crate::node::{NodeSettings, recovered_state};
 use crate::storage::space::DiskSpaceProbe;
-use crate::storage::wal::{OpenError, StoredEntriesReader, TornTail, Wal, WalError, WalSync};
+use crate::storage::wal::{OpenError, StoredEntriesReader, TornTail, Wal, WalError};
 
-/// The heaviest write of the main thread, in bytes.
-const QUICK_BYTES: u64 = 1 << 20;
-
-/// A [`Store`] that writes on the main thread only if that is quick and the log is not locked.
+/// A [`Store`] whose `begin` only queues the write.
 pub(crate) struct DeferringWal<D: Disk> {
     shared: Arc<SharedWal<D>>,
     deferred: Sender<Write>,
-    /// The last finished sync, if another thread held the lock when it was reported.
-    unsettled: Option<WalSync<D::Synced>>,
 }
 
 /// The part of a [`DeferringWal`] that the sync, snapshot and read threads also use.
@@ -43,14 +37,6 @@ pub(crate) struct SharedWal<D> {
     /// The weight of the entries in `deferred`, and of the deferred entries that are being written.
     deferred_bytes: AtomicU64,
     volume: DiskSpaceProbe,
-}
-
-/// The work that makes a write durable, with all earlier ones.
-pub(crate) enum RemainingSyncWork<D: Disk> {
-    /// The main thread has done the write.
-    Sync(WalSync<D::Sync>),
-    /// The write is deferred.
-    WriteAndSync(Arc<SharedWal<D>>),
 }
 
 impl<D: Disk> DeferringWal<D> {
@@ -94,13 +80,11 @@ impl<D: Disk> DeferringWal<D> {
                 volume,
             }),
             deferred: sender,
-            unsettled: None,
         }
     }
 
     /// Closes the log. The other threads must have ended. After a panic, it is left as after a crash.
-    pub(crate) fn close(mut self) {
-        self.try_to_settle();
+    pub(crate) fn close(self) {
         if let Some(shared) = Arc::into_inner(self.shared)
             && let Ok(wal) = shared.wal.into_inner()
         {
@@ -113,23 +97,17 @@ impl<D: Disk> DeferringWal<D> {
     pub(crate) fn with_disk<T>(&self, work: impl FnOnce(&mut D) -> T) -> T {
         work(self.shared.wal.lock().unwrap().disk_mut())
     }
-
-    /// Reports the last finished sync to the log, unless another thread holds the lock.
-    fn try_to_settle(&mut self) {
-        let Ok(mut wal) = self.shared.wal.try_lock() else {
-            return;
-        };
-        if let Some(synced) = self.unsettled.take() {
-            wal.settle(synced);
-        }
-    }
 }
 
 impl<D: Disk> SharedWal<D> {
-    /// Does the deferred writes, and returns the sync of the last. `None` if an earlier call has done them
-    /// all.
-    fn write_deferred(&self) -> Result<Option<WalSync<D::Sync>>, WalError> {
-        let mut wal = self.wal.lock().map_err(|_| WalError::Failed)?;
+    fn lock_wal(&self) -> Result<MutexGuard<'_, Wal<D>>, WalError> {
+        self.wal.lock().map_err(|_| WalError::Failed)
+    }
+
+    /// Does the deferred writes, and syncs them. An earlier call may have done them all.
+    fn write_and_sync_deferred(&self) -> Result<(), WalError> {
+        let mut wal = self.lock_wal()?;
+        wal.check_not_failed()?;
         let mut last_sync = None;
         for write in self.deferred.try_iter() {
             last_sync = Some(wal.begin(&write)?);
@@ -142,42 +120,31 @@ impl<D: Disk> SharedWal<D> {
                 wal.roll_segment()?;
             }
         }
-        Ok(last_sync)
+        let Some(sync) = last_sync else {
+            return Ok(());
+        };
+
+        // Reads and snapshots need not wait for the sync.
+        drop(wal);
+        let result = Wal::<D>::sync(sync);
+        self.lock_wal()?.settle_or_fail(result)
     }
-}
-
-/// True if the main thread can do this write without a long wait for the disk.
-fn is_quick_write<D: Disk>(wal: &Wal<D>, write: &Write) -> bool {
-    wal.is_ready() && write.append.weight() <= QUICK_BYTES && !replaces_files(write)
-}
-
-/// True if the write makes older snapshot files or segments obsolete.
-fn replaces_files(write: &Write) -> bool {
-    write.snapshot.is_some() || write.compact.is_some()
 }
 
 impl<D: Disk + 'static> GroupSync for DeferringWal<D> {}
 
 /// Only one sync may run at a time, and they must run in order.
 impl<D: Disk + 'static> Store for DeferringWal<D> {
-    type Sync = RemainingSyncWork<D>;
-    type Synced = Option<WalSync<D::Synced>>;
+    type Sync = Arc<SharedWal<D>>;
+    type Synced = ();
     type Error = WalError;
 
-    fn begin(&mut self, write: &Write) -> Result<RemainingSyncWork<D>, WalError> {
-        // A write must not overtake a deferred one.
-        match self.shared.wal.try_lock() {
-            Ok(mut wal) if self.deferred.is_empty() && is_quick_write(&wal, write) => {
-                wal.begin(write).map(RemainingSyncWork::Sync)
-            }
-            Ok(_) | Err(_) => {
-                self.shared
-                    .deferred_bytes
-                    .fetch_add(write.append.weight(), Ordering::Relaxed);
-                self.deferred.send(write.clone()).map_err(|_| WalError::Failed)?;
-                Ok(RemainingSyncWork::WriteAndSync(Arc::clone(&self.shared)))
-            }
-        }
+    fn begin(&mut self, write: &Write) -> Result<Self::Sync, WalError> {
+        self.shared
+            .deferred_bytes
+            .fetch_add(write.append.weight(), Ordering::Relaxed);
+        self.deferred.send(write.clone()).map_err(|_| WalError::Failed)?;
+        Ok(Arc::clone(&self.shared))
     }
 
     fn begin_snapshot(
@@ -198,18 +165,11 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
         Some(Box::new(WalEntryReader(Arc::clone(&self.shared))))
     }
 
-    fn sync(work: RemainingSyncWork<D>) -> Result<Self::Synced, WalError> {
-        let sync = match work {
-            RemainingSyncWork::Sync(sync) => Some(sync),
-            RemainingSyncWork::WriteAndSync(shared) => shared.write_deferred()?,
-        };
-        sync.map(Wal::<D>::sync).transpose()
+    fn sync(shared: Self::Sync) -> Result<(), WalError> {
+        shared.write_and_sync_deferred()
     }
 
-    fn settle(&mut self, synced: Self::Synced) {
-        self.unsettled = synced.or(self.unsettled.take());
-        self.try_to_settle();
-    }
+    fn settle(&mut self, (): ()) {}
 }
 
 /// Reads evicted entries on the read thread.
@@ -217,11 +177,7 @@ struct WalEntryReader<D>(Arc<SharedWal<D>>);
 
 impl<D: Disk> LogReader for WalEntryReader<D> {
     fn read(&mut self, first: LogIndex) -> io::Result<Entries> {
-        let wal = self
-            .0
-            .wal
-            .lock()
-            .map_err(|_| io::Error::other(WalError::Failed))?;
+        let wal = self.0.lock_wal().map_err(io::Error::other)?;
         let stored = wal.open_entries_reader(first)?;
         // Writes need not wait for the read.
         drop(wal);
@@ -245,11 +201,7 @@ impl<D: Disk> LazySnapshotWriter<D> {
     }
 
     fn create_file(&self) -> io::Result<Box<dyn SnapshotWriter>> {
-        let mut wal = self
-            .shared
-            .wal
-            .lock()
-            .map_err(|_| io::Error::other(WalError::Failed))?;
+        let mut wal = self.shared.lock_wal().map_err(io::Error::other)?;
         wal.begin_snapshot(self.last, &self.configuration)
     }
 }
@@ -287,53 +239,75 @@ mod tests {
     use crate::storage::simulated::SimulatedDisk;
     use crate::storage::wal::{Identity, WalOptions};
 
-    #[test]
-    fn only_syncs_begin_segments_and_synced_writes_survive() {
-        let identity = Identity {
+    type SimulatedWal = DeferringWal<SimulatedDisk>;
+
+    fn identity() -> Identity {
+        Identity {
             cluster: ClusterId::default(),
             node: NodeId::new(1),
-        };
+        }
+    }
+
+    fn open_store(segment_bytes: u64) -> SimulatedWal {
         let options = WalOptions {
-            segment_bytes: 400,
+            segment_bytes,
             room_bytes: 0,
         };
-        let (wal, _) = Wal::open(SimulatedDisk::new(), identity, options).unwrap();
-        let mut store = DeferringWal::new(wal, DiskSpaceProbe::unknown());
-        let shared = Arc::clone(&store.shared);
-        let segment = || shared.wal.lock().unwrap().segment();
+        let (wal, _) = Wal::open(SimulatedDisk::new(), identity(), options).unwrap();
+        DeferringWal::new(wal, DiskSpaceProbe::unknown())
+    }
+
+    fn begin_entry(store: &mut SimulatedWal, number: u64) -> Arc<SharedWal<SimulatedDisk>> {
+        let write = Write {
+            sequence: WriteSequence::new(number),
+            metadata: None,
+            snapshot: None,
+            compact: None,
+            truncate: None,
+            append: Entries::new(LogIndex::new(number), vec![Entry::noop(Term::new(1))]),
+        };
+        store.begin(&write).unwrap()
+    }
+
+    #[test]
+    fn only_syncs_change_the_disk_and_synced_writes_survive() {
+        let mut store = open_store(400);
         let mut random = fastrand::Rng::with_seed(1);
         let mut unsynced = Vec::new();
 
         for number in 1..=300 {
-            let write = Write {
-                sequence: WriteSequence::new(number),
-                metadata: None,
-                snapshot: None,
-                compact: None,
-                truncate: None,
-                append: Entries::new(LogIndex::new(number), vec![Entry::noop(Term::new(1))]),
-            };
-            let before = segment();
-            let other_thread = (random.u8(..5) == 0).then(|| shared.wal.lock());
-            unsynced.push((number, store.begin(&write).unwrap()));
-            drop(other_thread);
-            assert_eq!(segment(), before);
+            let before = store.with_disk(|disk| disk.contents());
+            unsynced.push((number, begin_entry(&mut store, number)));
+            assert_eq!(store.with_disk(|disk| disk.contents()), before);
 
             // The sync thread runs only the last sync of a group.
             if let Some((through, work)) = unsynced.drain(..random.usize(..=unsynced.len())).next_back() {
-                store.settle(DeferringWal::sync(work).unwrap());
-                let mut disk = shared.wal.lock().unwrap().disk().clone();
+                DeferringWal::sync(work).unwrap();
+                let mut disk = store.with_disk(|disk| disk.clone());
                 disk.power_cut_losing_everything();
-                assert!(
-                    Wal::inspect(&disk, identity)
-                        .unwrap()
-                        .entries
-                        .last_index()
-                        .number()
-                        >= through
-                );
+                let entries = Wal::inspect(&disk, identity()).unwrap().entries;
+                assert!(entries.last_index().number() >= through);
             }
         }
-        assert!(segment().number() > 10);
+        assert!(store.shared.lock_wal().unwrap().segment().number() > 10);
+    }
+
+    /// The system may forget the pages of a failed sync, and then report success for the next one.
+    #[test]
+    fn no_sync_succeeds_after_a_failed_one() {
+        let mut store = open_store(1 << 20);
+        DeferringWal::sync(begin_entry(&mut store, 1)).unwrap();
+        let durable_bytes = store.shared.lock_wal().unwrap().end();
+
+        let failing = begin_entry(&mut store, 2);
+        let written_with_it = begin_entry(&mut store, 3);
+        store.with_disk(|disk| disk.set_syncs_fail(true));
+        assert!(matches!(DeferringWal::sync(failing), Err(WalError::Disk { .. })));
+
+        store.with_disk(|disk| disk.set_syncs_fail(false));
+        for work in [written_with_it, begin_entry(&mut store, 4)] {
+            assert!(matches!(DeferringWal::sync(work), Err(WalError::Failed)));
+        }
+        assert_eq!(store.shared.lock_wal().unwrap().synced(), durable_bytes);
     }
 }

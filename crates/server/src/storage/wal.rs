@@ -227,7 +227,7 @@ pub struct Wal<D> {
     /// while it receives the leader's.
     awaited_snapshots: Vec<AwaitedSnapshot>,
     removal: BackgroundFileRemoval,
-    /// True after a failed write. See [`WalError::Failed`].
+    /// True after a failed write or sync. See [`WalError::Failed`].
     has_failed: bool,
 }
 
@@ -489,9 +489,22 @@ impl<D: Disk> Wal<D> {
         self.options.room_bytes > 0
     }
 
-    /// True if the log can write the next batch without starting a new segment first.
-    pub(crate) fn is_ready(&self) -> bool {
-        !self.has_failed && !self.is_segment_full()
+    /// Returns an error if a write has failed, or a sync that was [reported](Self::settle_or_fail).
+    pub(crate) fn check_not_failed(&self) -> Result<(), WalError> {
+        if self.has_failed {
+            return Err(WalError::Failed);
+        }
+        Ok(())
+    }
+
+    /// Records the result of a sync. After a failure, the log refuses all writes: a later sync could succeed
+    /// without the lost pages, and the mark would then cover them.
+    pub(crate) fn settle_or_fail(
+        &mut self,
+        result: Result<WalSync<D::Synced>, WalError>,
+    ) -> Result<(), WalError> {
+        self.has_failed |= result.is_err();
+        result.map(|synced| self.settle(synced))
     }
 
     /// Frees the files that a snapshot or a compaction has replaced, by starting a new segment.
@@ -687,9 +700,7 @@ impl<D: Disk> Store for Wal<D> {
     type Error = WalError;
 
     fn begin(&mut self, write: &Write) -> Result<Self::Sync, WalError> {
-        if self.has_failed {
-            return Err(WalError::Failed);
-        }
+        self.check_not_failed()?;
         let result = self.write_batch_and_begin_sync(write);
         self.has_failed = result.is_err();
         result

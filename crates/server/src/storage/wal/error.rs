@@ -24,7 +24,7 @@ pub enum WalError {
     /// A command is too long for a record, or a segment is too long for this machine.
     #[error("an entry or a segment is too large for the log")]
     TooLarge,
-    /// An earlier write failed. It is unknown how much of it is on the disk, so the log must be
+    /// An earlier write or sync failed. It is unknown how much of it is on the disk, so the log must be
     /// opened again.
     #[error("an earlier write to the log failed; restart the server")]
     Failed,
