@@ -239,6 +239,18 @@ struct AwaitedSnapshot {
     last_index: LogIndex,
 }
 
+/// Writes `count` zeros at `offset`, in small pieces.
+///
+/// Linux can cache a long write as one large folio. Each later write to it and each sync then scan all its blocks.
+fn write_zeros(disk: &mut impl Disk, file: &str, offset: u64, count: usize) -> io::Result<()> {
+    static PIECE: [u8; 32 << 10] = [0; _];
+    for done in (0..count).step_by(PIECE.len()) {
+        let length = PIECE.len().min(count - done);
+        disk.write_at(file, offset + done as u64, &PIECE[..length])?;
+    }
+    Ok(())
+}
+
 /// Returns how many bytes a snapshot counts towards [`WalOptions::segment_bytes`].
 ///
 /// The minimum limits the number of snapshot files per segment.
@@ -434,10 +446,9 @@ impl<D: Disk> Wal<D> {
         let snapshot_ref = snapshot.as_ref().map(SnapshotToRecord::file_ref);
         self.apply_to_state(write, snapshot_ref)?;
 
-        let mut batch = self.encode_and_index_batch(write, snapshot_ref.as_ref())?;
+        let batch = self.encode_and_index_batch(write, snapshot_ref.as_ref())?;
         let end = self.position.end + batch.len() as u64;
         let padding = self.bytes_to_preallocate(end);
-        batch.resize(batch.len() + padding, 0);
 
         // The snapshot file must be durable before a record names it.
         if let Some(snapshot) = snapshot {
@@ -447,6 +458,7 @@ impl<D: Disk> Wal<D> {
         let sync = self
             .disk
             .write_at(file, self.position.end, &batch)
+            .and_then(|()| write_zeros(&mut self.disk, file, end, padding))
             .and_then(|()| self.disk.begin_sync(file));
         let sync = sync.map_err(|source| WalError::Disk {
             file: file.clone(),

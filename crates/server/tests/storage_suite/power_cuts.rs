@@ -393,6 +393,27 @@ fn zeros_up_to_the_end_are_room_and_nothing_else_is() {
     }
 }
 
+#[test]
+fn large_room_is_written_without_gaps_in_small_pieces() {
+    let options = WalOptions {
+        segment_bytes: 1 << 20,
+        room_bytes: 100_000,
+    };
+    let (mut wal, _) = Wal::open(SimulatedDisk::new(), IDENTITY, options).unwrap();
+    let mut written_to = wal.end();
+    wal.disk_mut().enable_journal();
+    write_through(&mut wal, &append(1, 1, 30));
+
+    for change in wal.disk_mut().drain_journal() {
+        if let DiskOp::Write { offset, bytes, .. } = change {
+            assert_eq!(offset, written_to);
+            assert!(bytes.len() <= 32 << 10);
+            written_to += bytes.len() as u64;
+        }
+    }
+    assert_eq!(written_to, 100_000);
+}
+
 /// A closed segment ends with its last batch. The header of the next segment contains its length.
 #[test]
 fn a_segment_is_closed_without_its_room() {
