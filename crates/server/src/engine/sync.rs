@@ -130,11 +130,11 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
         }
     }
 
-    /// Syncs a write. Without a sync thread, returns the result. Otherwise it arrives in the
-    /// [`FinishedSyncReceiver`].
-    pub(crate) fn sync_inline_or_queue(&self, pending: Pending<S>) -> Option<Finished<S>> {
+    /// Queues a write, whose result then arrives in the [`FinishedSyncReceiver`]. Without a sync thread, returns
+    /// the write.
+    pub(crate) fn queue_or_return_write(&self, pending: Pending<S>) -> Option<Pending<S>> {
         match self {
-            Self::MainThread => Some(pending.sync()),
+            Self::MainThread => Some(pending),
             Self::SyncThread(writes, _) => {
                 // If the thread is gone, it has reported a failed sync, or the server is about to
                 // stop.
