@@ -41,8 +41,8 @@
 //! syncs. It processes them as one batch, with one write, one sync and usually one message per
 //! follower. The other threads are:
 //!
-//! - A sync thread. Writes that arrive during a sync share the next one (group commit). Servers
-//!   without a disk have no such thread.
+//! - A sync thread. It writes and syncs the log. Writes that arrive during a sync share the next one (group
+//!   commit). Servers without a disk have no such thread.
 //! - An apply thread. It restores the state machine from snapshots. If [`ServerOptions::applying`] is
 //!   [`Applying::Apart`], it also applies commands and answers queries. It always answers slow queries.
 //! - A snapshot thread. It writes snapshot files.
