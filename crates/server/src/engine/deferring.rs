@@ -1,7 +1,8 @@
-//! The log of a real server. It *defers* each write to the thread that syncs it, and other threads can read it.
+//! The log of a real server. Other threads can read it.
 //!
-//! So a leader sends its entries while they are encoded and written. A write can also take long: a new segment
-//! needs several syncs, and a busy disk blocks even small writes. That must not delay the heartbeats.
+//! Each write is *deferred* to the thread that syncs it, so a leader sends its entries while they are encoded
+//! and written. A write can also take long: a new segment needs several syncs, and a busy disk blocks even
+//! small writes. That must not delay the heartbeats.
 
 #![expect(
     clippy::disallowed_types,

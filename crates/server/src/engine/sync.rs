@@ -130,8 +130,8 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
         }
     }
 
-    /// Queues a write, whose result then arrives in the [`FinishedSyncReceiver`]. Without a sync thread, returns
-    /// the write.
+    /// Queues a write, whose result then arrives in the [`FinishedSyncReceiver`]. Without a sync thread,
+    /// returns the write.
     pub(crate) fn queue_or_return_write(&self, pending: Pending<S>) -> Option<Pending<S>> {
         match self {
             Self::MainThread => Some(pending),

@@ -241,7 +241,8 @@ struct AwaitedSnapshot {
 
 /// Writes `count` zeros at `offset`, in small pieces.
 ///
-/// Linux can cache a long write as one large folio. Each later write to it and each sync then scan all its blocks.
+/// Linux can cache a long write as one large folio. Each later write to it and each sync then scan all
+/// its blocks.
 fn write_zeros(disk: &mut impl Disk, file: &str, offset: u64, count: usize) -> io::Result<()> {
     static PIECE: [u8; 32 << 10] = [0; _];
     for done in (0..count).step_by(PIECE.len()) {
