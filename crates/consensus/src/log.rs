@@ -2,7 +2,7 @@
 //!
 //! After its base, a log has three parts, any of which can be empty:
 //!
-//! 1. *Evicted* entries are only in the store. The log keeps their terms and weights.
+//! 1. *Evicted* entries are only in the store. The log keeps their terms, weights and cluster times.
 //! 2. *Sealed* entries are in immutable runs, which messages, writes and clones share.
 //! 3. The *tail* collects new entries, until [`Log::seal`] turns it into a run.
 
@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use self::evicted::EvictedEntryMetadata;
 use self::runs::{SealedLogChunks, count_within_limits};
-use crate::types::{Configuration, Entries, Entry, LogIndex, LogPosition, Payload, Term};
+use crate::types::{ClusterTime, Configuration, Entries, Entry, LogIndex, LogPosition, Payload, Term};
 
 /// The log of one server: the entries after its [base](Self::base), and the configurations among them.
 ///
@@ -128,7 +128,7 @@ impl Log {
     /// Frees the memory of entries up to `index`, which a [`LogReader`](crate::durable::LogReader) can
     /// read again. Entries that were appended together with a later one can stay.
     ///
-    /// The log keeps their terms, weights and configurations. [`entry`](Self::entry),
+    /// The log keeps their terms, weights, configurations and cluster times. [`entry`](Self::entry),
     /// [`iter`](Self::iter) and comparisons of logs leave them out.
     pub fn evict_through(&mut self, index: LogIndex) {
         self.seal();
@@ -179,6 +179,17 @@ impl Log {
     pub(crate) fn terms(&self) -> impl Iterator<Item = Term> {
         let in_memory = self.iter().map(|(_, entry)| entry.term);
         self.evicted.terms().chain(in_memory)
+    }
+
+    /// Returns the last cluster time among the entries after `index`, even if its entry is evicted.
+    pub(crate) fn last_cluster_time_after(&self, index: LogIndex) -> Option<ClusterTime> {
+        let in_memory = index.max(self.last_evicted()).next().number()..=self.last.index.number();
+        let time_at = |number| match self.entry(LogIndex::new(number))?.payload {
+            Payload::ClusterTime(time) => Some(time),
+            _ => None,
+        };
+        let last_in_memory = in_memory.rev().find_map(time_at);
+        last_in_memory.or_else(|| self.evicted.last_cluster_time_after(index))
     }
 
     /// Returns the index of the first entry. If the log is empty, returns the index that its first

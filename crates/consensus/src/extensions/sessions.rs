@@ -11,7 +11,7 @@ use crate::event::{Event, Observer, emit};
 use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::state::Role;
-use crate::types::{ClusterTime, Entry, LogIndex, Payload};
+use crate::types::{ClusterTime, Entry, Payload};
 
 /// Minimum time between two entries with the cluster time.
 pub(super) const TIME_ENTRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -55,27 +55,15 @@ impl Raft {
             return applied;
         };
         if let Some((last_written, _)) = &mut leader.stamped {
-            // This leader has already written a time. It can be too early, because the search in the log
-            // can't see the entries that have left memory.
+            // This leader has already written a time. It can be too early, because it continues from the
+            // last time in the log, and a stored log can have a later time before that one.
             *last_written = applied.max(*last_written);
             return applied;
         }
 
-        applied.max(self.latest_unapplied_cluster_time().unwrap_or_default())
-    }
-
-    /// Returns the last cluster time among the entries that are not applied yet. The search ends at the first
-    /// entry that is not in memory.
-    fn latest_unapplied_cluster_time(&self) -> Option<ClusterTime> {
         let log = &self.state.persistent.log;
-        let unapplied = self.state.volatile.applied.next().number()..=log.last_index().number();
-        let mut newest_first = unapplied.rev().map_while(|index| log.entry(LogIndex::new(index)));
-        newest_first.find_map(|entry| {
-            let Payload::ClusterTime(time) = entry.payload else {
-                return None;
-            };
-            Some(time)
-        })
+        let unapplied = log.last_cluster_time_after(self.state.volatile.applied);
+        applied.max(unapplied.unwrap_or_default())
     }
 
     /// Stops the cluster time. While no session is open, the host calls this in place of passing

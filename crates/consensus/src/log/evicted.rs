@@ -1,17 +1,19 @@
 //! The oldest part of a log, whose entries are only in the store.
 
-use crate::types::{Entries, LogIndex, LogPosition, Term};
+use crate::types::{ClusterTime, Entries, LogIndex, LogPosition, Payload, Term};
 
 /// Weight in bytes at which a range gets no further entries.
 const FULL_RANGE_WEIGHT: u64 = 1 << 20;
 
-/// The terms and weights of evicted entries. That is enough for all decisions of the algorithm.
+/// The terms, weights and cluster times of evicted entries. That is enough for all decisions of the algorithm.
 #[derive(Clone, Debug, Default)]
 pub(super) struct EvictedEntryMetadata {
     /// Consecutive ranges. The first can begin with compacted entries, but never ends with one.
     ranges: Vec<SameTermEntryRange>,
     /// Weight of the compacted entries that `SameTermEntryRange::weight_before` includes, in bytes.
     compacted_weight: u64,
+    /// The entries with a cluster time, in order. A leader that replays its log continues from the last one.
+    cluster_times: Vec<(LogIndex, ClusterTime)>,
     /// Entries that were read back, for a follower or for the state machine.
     loaded: Vec<Entries>,
 }
@@ -53,6 +55,11 @@ impl EvictedEntryMetadata {
         Some(range.last.term)
     }
 
+    pub(super) fn last_cluster_time_after(&self, index: LogIndex) -> Option<ClusterTime> {
+        let &(at, time) = self.cluster_times.last()?;
+        (at > index).then_some(time)
+    }
+
     pub(super) fn weight(&self) -> u64 {
         self.cumulative_weight() - self.compacted_weight
     }
@@ -69,6 +76,10 @@ impl EvictedEntryMetadata {
     /// Adds a run. It must start after the last entry.
     pub(super) fn record_evicted_run(&mut self, entries: &Entries) {
         for (index, entry) in entries.iter() {
+            if let Payload::ClusterTime(time) = entry.payload {
+                self.cluster_times.push((index, time));
+            }
+
             let last = LogPosition::new(index, entry.term);
             let weight_before = self.cumulative_weight();
 
@@ -92,6 +103,7 @@ impl EvictedEntryMetadata {
     pub(super) fn drop_through(&mut self, index: LogIndex) {
         self.compacted_weight += self.weight_through(index);
         self.ranges.drain(..self.position_of(index.next()));
+        self.cluster_times.retain(|(at, _)| *at > index);
         self.loaded.retain(|run| run.first_index() > index);
     }
 
@@ -115,6 +127,7 @@ impl EvictedEntryMetadata {
 
         // The estimate for the compacted entries may have decreased.
         self.compacted_weight = self.compacted_weight.min(self.cumulative_weight());
+        self.cluster_times.retain(|(at, _)| *at <= last);
         self.loaded.retain(|run| run.last_index() <= last);
     }
 

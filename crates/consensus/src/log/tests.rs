@@ -251,6 +251,39 @@ fn eviction_hides_nothing_but_the_entries() {
 }
 
 #[test]
+fn the_last_cluster_time_is_found_whatever_is_evicted() {
+    const TIME_ENTRIES: [u64; 3] = [2, 3, 5];
+    let index = LogIndex::new;
+
+    for (evicted, compacted, cut) in (0..=6).flat_map(|evicted| {
+        (0..=6).flat_map(move |compacted| (compacted + 1..=7).map(move |cut| (evicted, compacted, cut)))
+    }) {
+        let mut log = Log::default();
+        for at in 1..=6 {
+            let mut entry = Entry::noop(Term::new(1));
+            if TIME_ENTRIES.contains(&at) {
+                entry.payload = Payload::ClusterTime(ClusterTime::from_nanos(at));
+            }
+            log.push(entry);
+            log.seal();
+        }
+        log.evict_through(index(evicted));
+        log.compact(log.position_at(index(compacted)).unwrap(), Arc::default());
+        log.truncate_from(index(cut));
+
+        for after in 0..=7 {
+            let is_searched = |at: &u64| *at > after.max(compacted) && *at < cut;
+            let expected = TIME_ENTRIES.into_iter().rfind(is_searched);
+            assert_eq!(
+                log.last_cluster_time_after(index(after)),
+                expected.map(ClusterTime::from_nanos),
+                "evicted {evicted}, compacted {compacted}, cut {cut}, after {after}"
+            );
+        }
+    }
+}
+
+#[test]
 fn entries_of_another_log_are_not_loaded() {
     let mut own = log(&[1, 2]);
     own.evict_through(LogIndex::new(2));

@@ -506,6 +506,12 @@ fn two_full_servers_do_not_keep_the_leadership_between_them() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
+fn the_time_keeps_pace_under_a_leader_that_replays_a_long_log() {
+    run_seeds(688..=688, EngineSimulation::run);
+}
+
+#[test]
 fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
     let mut simulation = EngineSimulation::new(1);
     simulation.catch_up().unwrap();
