@@ -5,9 +5,9 @@ use std::future::Future;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use peers_common::{die, report_extra, Args, Hist, Outcome, Storage};
-use rustix::time::{clock_gettime, ClockId};
-use tokio::task::{spawn_local, LocalSet};
+use peers_common::{Args, Hist, Outcome, Storage, die, report_extra};
+use rustix::time::{ClockId, clock_gettime};
+use tokio::task::{LocalSet, spawn_local};
 
 /// Runs all tasks on this thread. On two cores, more workers make neither library faster.
 pub fn block_on<T>(work: impl Future<Output = T>) -> T {

@@ -23,7 +23,7 @@ use openraft::{
     StorageError, StoredMembership, Vote,
 };
 use peers_awaited::{block_on, measure};
-use peers_common::{payload, Args, Digest};
+use peers_common::{Args, Digest, payload};
 
 openraft::declare_raft_types!(
     pub Types: D = Bytes, R = (), Node = (),

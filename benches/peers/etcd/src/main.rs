@@ -6,12 +6,12 @@
 
 mod target;
 
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use etcd_client::Client;
-use peers_common::{payload, report, Args, Hist, Outcome};
+use peers_common::{Args, Hist, Outcome, payload, report};
 use target::Target;
 
 async fn phase(

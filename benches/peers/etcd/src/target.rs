@@ -1,6 +1,6 @@
 //! The two services, behind one way to write and to read.
 
-use anyhow::{ensure, Result};
+use anyhow::{Result, ensure};
 use etcd_client::KvClient;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use peers_common::{payload, report_extra, Args, Hist, Outcome, Storage, Wal};
+use peers_common::{Args, Hist, Outcome, Storage, Wal, payload, report_extra};
 use raft::eraftpb::Message;
 use raftrs_shared::{Knobs, Lean, Mem, Node, Store};
 

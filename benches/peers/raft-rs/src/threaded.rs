@@ -2,15 +2,15 @@
 //! real-time ticks, one closed-loop client thread.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{unbounded, Receiver, RecvTimeoutError, Sender};
-use peers_common::{drive, payload, report_extra, Args, Digest, Done, Storage, Wal};
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
+use peers_common::{Args, Digest, Done, Storage, Wal, drive, payload, report_extra};
 use protobuf::Message as _;
-use raft::eraftpb::Message;
 use raft::StateRole;
+use raft::eraftpb::Message;
 use raftrs_shared::{Job, Knobs, Lean, Mem, Node, Store};
 
 enum In {

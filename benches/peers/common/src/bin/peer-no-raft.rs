@@ -8,8 +8,8 @@ use std::hint::black_box;
 use std::sync::Arc;
 use std::thread;
 
-use crossbeam_channel::{unbounded, Receiver, Sender};
-use peers_common::{drive, payload, report, Args, Digest, Done};
+use crossbeam_channel::{Receiver, Sender, unbounded};
+use peers_common::{Args, Digest, Done, drive, payload, report};
 
 /// Commands with consecutive IDs.
 struct Batch {
