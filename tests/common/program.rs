@@ -57,7 +57,12 @@ pub fn isolated_program() -> Command {
 
 /// Returns the folder with the source of the previous release. `tools/previous-release` has the options.
 #[cfg(all(unix, any(feature = "tui", feature = "serve")))]
+#[expect(clippy::disallowed_types, reason = "tests take turns, and share no data")]
 pub fn previous_release(options: &[&str]) -> PathBuf {
+    // Otherwise one test could copy the program again while another already runs it.
+    static FOLDER: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _turn = FOLDER.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+
     let made = Command::new(format!("{ROOT}/tools/previous-release"))
         .args(options)
         .output()
