@@ -1,8 +1,8 @@
 //! openraft: the state machine, the writers and the start of the servers.
 //!
-//! openraft 0.9.26 appends each `client_write` alone, and its core waits for the flush callback before it takes the
-//! next message (`RaftCore::append_to_log`). So the leader syncs once for each entry, whatever the log store does.
-//! A user who needs more packs several commands into an entry, as `write_batches` does.
+//! openraft 0.9.26 appends each `client_write` alone, and its core waits for the flush callback before it
+//! takes the next message (`RaftCore::append_to_log`). So the leader syncs once for each entry, whatever the
+//! log store does. A user who needs more packs several commands into an entry, as `write_batches` does.
 
 mod log;
 mod network;

@@ -169,16 +169,16 @@ impl<S: Store> Thread<S> {
             let batch_client = self.o.batch_client;
             let send = |m| post(peers, m, wire);
             let applied = |index| {
-                if let Some(&(at, id)) = pending.front() {
-                    if at == index {
-                        pending.pop_front();
-                        if !batch_client {
-                            let _ = done.send((id, id));
-                        } else if let Some((_, last)) = &mut batch {
-                            *last = id;
-                        } else {
-                            batch = Some((id, id));
-                        }
+                if let Some(&(at, id)) = pending.front()
+                    && at == index
+                {
+                    pending.pop_front();
+                    if !batch_client {
+                        let _ = done.send((id, id));
+                    } else if let Some((_, last)) = &mut batch {
+                        *last = id;
+                    } else {
+                        batch = Some((id, id));
                     }
                 }
             };

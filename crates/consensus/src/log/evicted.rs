@@ -5,7 +5,7 @@ use crate::types::{ClusterTime, Entries, LogIndex, LogPosition, Payload, Term};
 /// Weight in bytes at which a range gets no further entries.
 const FULL_RANGE_WEIGHT: u64 = 1 << 20;
 
-/// The terms, weights and cluster times of evicted entries. That is enough for all decisions of the algorithm.
+/// The terms, weights and cluster times of evicted entries. The algorithm needs no more for its decisions.
 #[derive(Clone, Debug, Default)]
 pub(super) struct EvictedEntryMetadata {
     /// Consecutive ranges. The first can begin with compacted entries, but never ends with one.
