@@ -219,8 +219,9 @@ pub struct Wal<D> {
     position: SegmentWritePosition,
     target: TargetSegment,
     state: WalBookkeeping,
-    /// Number of the last snapshot that was begun on another thread.
-    last_background_snapshot: Option<SnapshotNumber>,
+    /// The highest number of any snapshot so far. Numbers must not be reused, because another thread may
+    /// still be removing the old file.
+    highest_snapshot: Option<SnapshotNumber>,
     /// Snapshots begun on another thread that a later write can still name. Their files must not be removed.
     ///
     /// Their numbers can be lower than the current snapshot's, because a server can take its own snapshot
@@ -351,8 +352,8 @@ impl<D: Disk> Wal<D> {
             options,
             position,
             target: TargetSegment::new(identity, position.segment),
+            highest_snapshot: state.summary.snapshot.map(|snapshot_ref| snapshot_ref.number),
             state,
-            last_background_snapshot: None,
             awaited_snapshots: Vec::new(),
             removal: BackgroundFileRemoval::default(),
             has_failed: false,
@@ -577,8 +578,7 @@ impl<D: Disk> Wal<D> {
     }
 
     fn next_snapshot_number(&self) -> Result<SnapshotNumber, WalError> {
-        let current = self.state.summary.snapshot.as_ref();
-        SnapshotNumber::after(current, self.last_background_snapshot).ok_or(WalError::TooLarge)
+        SnapshotNumber::after(self.highest_snapshot).ok_or(WalError::TooLarge)
     }
 
     /// Validates a write and applies it to the state in memory. `snapshot_ref` is the file of its snapshot.
@@ -593,6 +593,7 @@ impl<D: Disk> Wal<D> {
         }
         if let Some(snapshot_ref) = snapshot_ref {
             state.replace_snapshot(snapshot_ref)?;
+            self.highest_snapshot = self.highest_snapshot.max(Some(snapshot_ref.number));
             // Only snapshots that include more entries than this one can still be named by a later write.
             self.awaited_snapshots
                 .retain(|awaited| awaited.last_index > snapshot_ref.last.index);
@@ -730,7 +731,7 @@ impl<D: Disk> Store for Wal<D> {
         };
 
         let number = self.next_snapshot_number().map_err(io::Error::other)?;
-        self.last_background_snapshot = Some(number);
+        self.highest_snapshot = Some(number);
         self.awaited_snapshots.push(AwaitedSnapshot {
             number,
             last_index: last.index,

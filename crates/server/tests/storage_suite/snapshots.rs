@@ -506,3 +506,28 @@ fn a_received_snapshot_outlasts_an_own_one_with_a_higher_number() {
     let recovered = Wal::inspect(wal.disk(), IDENTITY).unwrap();
     assert_eq!(recovered.snapshot.unwrap().last, position(9, 3));
 }
+
+/// Another thread may still be removing the old file. It would then remove the new one.
+#[test]
+fn a_new_snapshot_never_gets_the_name_of_an_old_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut wal, _) = open(RealDisk::open(folder.path()).unwrap());
+    for write in five() {
+        write_through(&mut wal, &write);
+    }
+
+    // The second snapshot of the log is begun first, and so has the lower number.
+    let mut second = compact(position(2, 1), 10);
+    let snapshot = second.snapshot.as_mut().unwrap();
+    let writer = wal.begin_snapshot(snapshot.last, &snapshot.configuration);
+    snapshot.data = writer.unwrap().finish().unwrap();
+
+    for write in [compact(position(1, 1), 10), second, compact(position(3, 2), 10)] {
+        write_through(&mut wal, &write);
+    }
+    write_through(&mut wal, &append(6, 3, 9));
+
+    let mut names = wal.disk().list().unwrap();
+    names.retain(|name| name.starts_with("snapshot-"));
+    assert_eq!(names, ["snapshot-0000000003.snap"]);
+}

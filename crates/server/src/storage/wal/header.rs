@@ -208,7 +208,7 @@ mod tests {
         let snapshot_ref = |number| SnapshotToRecord::new(identity, number, &snapshot(last)).file_ref();
         let mut compacted = summary(&[1, 1, 2, 2, 2, 300, 5]);
         compacted
-            .replace_snapshot(snapshot_ref(SnapshotNumber::after(None, None).unwrap()))
+            .replace_snapshot(snapshot_ref(SnapshotNumber::after(None).unwrap()))
             .unwrap();
         compacted.compact(last).unwrap();
         [

@@ -464,7 +464,7 @@ mod tests {
             let through = LogPosition::new(LogIndex::new(vote.unwrap_or(7)), Term::new(term));
             let snapshot = Snapshot { last: through, configuration: Arc::default(), data: Bytes::new().into() };
             let identity = Identity { cluster: ClusterId::new(1), node: NodeId::new(2) };
-            let number = SnapshotNumber::after(None, None).unwrap();
+            let number = SnapshotNumber::after(None).unwrap();
             let snapshot_ref = SnapshotToRecord::new(identity, number, &snapshot).file_ref();
             let write = Write {
                 metadata: Some(metadata),

@@ -61,13 +61,10 @@ const FILE_REF_BYTES: usize = 36;
 pub(super) struct SnapshotNumber(u64);
 
 impl SnapshotNumber {
-    /// Returns the number after the current snapshot and after the last file that was begun on
-    /// another thread. Returns `None` past the largest number. A leftover file with the new number
-    /// is replaced.
-    pub(super) fn after(current: Option<&SnapshotFileRef>, last_background: Option<Self>) -> Option<Self> {
-        let current = current.map(|snapshot_ref| snapshot_ref.number);
-        let last = current.max(last_background).map_or(0, |number| number.0);
-        last.checked_add(1).map(Self)
+    /// Returns the number after `previous`, or the first one. Returns `None` past the largest number. A
+    /// leftover file with the new number is replaced.
+    pub(super) fn after(previous: Option<Self>) -> Option<Self> {
+        previous.map_or(0, |number| number.0).checked_add(1).map(Self)
     }
 
     /// Returns the name of the finished file.
