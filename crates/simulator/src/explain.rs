@@ -50,7 +50,7 @@ pub use self::outlook::commit::{NextCommitStatus, ReplicationDelayReason, Replic
 pub use self::outlook::forecast::{
     CampaignObstacle, ElectionForecast, Feasibility, UncertaintyFactor, VoteProspect,
 };
-pub use self::outlook::situation::{LeadershipSituation, NoLeaderReason};
+pub use self::outlook::situation::{LeadershipSituation, NoLeaderReason, UnobservedLeader};
 pub use self::outlook::wait::{WaitReason, WaitReasonKind};
 pub use self::outlook::{ClusterOutlook, TraceFacts, UnreachableReason};
 pub use self::wordings::Wordings;

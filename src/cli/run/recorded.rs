@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use raft_play_files::recording;
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable as _;
+use raft_simulator::explain::UnobservedLeader;
 use raft_simulator::playground::{Rewind as _, Weight};
 
 use super::story::StoryPrinter;
@@ -41,7 +42,15 @@ pub(super) fn print_recording(
     let cluster = world.snapshot();
     let leadership = match cluster.leaders().first() {
         Some(leader) => format!("{} leads term {}", leader.id, leader.term),
-        None => "no leader".to_owned(),
+        None => match UnobservedLeader::find(&cluster) {
+            Some(UnobservedLeader::Reported {
+                follower,
+                leader,
+                term,
+            }) => format!("{follower} reports that {leader} leads term {term}"),
+            Some(UnobservedLeader::Unknown) => "the leader is unknown".to_owned(),
+            None => "no leader".to_owned(),
+        },
     };
     let violated: Vec<_> = world.broken().collect();
     let verdict = match violated.len() {

@@ -11,7 +11,7 @@ use raft_simulator::explain::story::{
 };
 use raft_simulator::explain::{
     ClusterOutlook, ElectionFailureKind, LeadershipSituation, LostContactDirection, NoLeaderReason,
-    ReachableVoters,
+    ReachableVoters, UnobservedLeader,
 };
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, ServerNames};
 
@@ -49,6 +49,7 @@ pub(crate) fn describe_situation(
             format!("No leader. {}.", describe_no_leader_reason(reason, names))
         }
         LeadershipSituation::NoLeader(None) => format!("No leader. {}.", describe_candidates(cluster, names)),
+        LeadershipSituation::Unobserved(unobserved) => describe_unobserved_leader(unobserved, names),
         LeadershipSituation::Outdated(leader, highest_term) => {
             describe_outdated_leader(leader, highest_term, cluster, names)
         }
@@ -80,6 +81,26 @@ pub(crate) fn describe_situation(
         }
     };
     vec![plain_part(text)]
+}
+
+/// Returns e.g. `S2 reports that S1 leads term 3, but this screen can't reach S1.`
+pub(crate) fn describe_unobserved_leader(unobserved: UnobservedLeader, names: &ServerNames) -> String {
+    match unobserved {
+        UnobservedLeader::Reported {
+            follower,
+            leader,
+            term,
+        } => {
+            let follower = names.of(follower);
+            let leader = names.of(leader);
+            format!(
+                "{follower} reports that {leader} leads term {term}, but this screen can't reach {leader}."
+            )
+        }
+        UnobservedLeader::Unknown => {
+            "The leader is unknown, because this screen reaches too few voters.".to_owned()
+        }
+    }
 }
 
 /// Says only which server leads, e.g. `S1 leads term 2.`, for a user who must work out the rest.

@@ -1,8 +1,8 @@
 //! The header: time, speed, leaders, settings, and whether all safety properties hold.
 
 use raft_consensus::Rule;
-use raft_simulator::explain::Wordings;
 use raft_simulator::explain::phrases::format_count;
+use raft_simulator::explain::{UnobservedLeader, Wordings};
 use raft_simulator::playground::{ClusterView, Condition, NodeView, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -428,17 +428,17 @@ fn build_leader_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> 
         .partition(|leader| input.view.shown().conclusions && is_stale(leader, input.cluster));
 
     if working_leaders.is_empty() {
-        let warning = if stale_leaders.is_empty() {
-            " no leader "
-        } else {
-            " no working leader "
+        let warning = match UnobservedLeader::find(input.cluster) {
+            // The question mark is the one on the card of an unreachable server.
+            Some(UnobservedLeader::Reported { leader, term, .. }) => {
+                format!(" {}? leads term {term} ", input.story.names().of(leader))
+            }
+            Some(UnobservedLeader::Unknown) => " leader unknown ".to_owned(),
+            None if stale_leaders.is_empty() => " no leader ".to_owned(),
+            None => " no working leader ".to_owned(),
         };
         let style = with_screen_background(theme.warn, theme);
-        return vec![HeaderPart::new_optional(
-            RANK_TROUBLE,
-            style,
-            [warning.to_owned()],
-        )];
+        return vec![HeaderPart::new_optional(RANK_TROUBLE, style, [warning])];
     }
 
     let mut parts = Vec::new();

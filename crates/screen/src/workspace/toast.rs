@@ -3,10 +3,12 @@
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
+use raft_simulator::explain::UnobservedLeader;
 
 use super::Workspace;
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
+use crate::describe::situation::describe_unobserved_leader;
 use crate::input::keymap::key_for;
 use crate::state::prompt::format_missing_server_error;
 use crate::state::view::Toast;
@@ -165,10 +167,14 @@ impl<W: Playable> Workspace<W> {
     /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
     /// error gives that reason instead of `advice_to_wait`.
     pub(crate) fn show_no_leader_error(&mut self, advice_to_wait: String) {
-        match self.current_frame().explain_why_no_leader() {
-            Some(reason) => self.show_error(format!("There is no leader. {reason}")),
-            None => self.show_error(advice_to_wait),
-        }
+        let text = if let Some(unobserved) = UnobservedLeader::find(self.session.cluster()) {
+            describe_unobserved_leader(unobserved, self.server_names())
+        } else if let Some(reason) = self.current_frame().explain_why_no_leader() {
+            format!("There is no leader. {reason}")
+        } else {
+            advice_to_wait
+        };
+        self.show_error(text);
         self.toast_state.reports_missing_leader = true;
     }
 

@@ -101,6 +101,8 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
                 })
         }
         LeadershipSituation::Disturbed(_, id) => leaders.len() == 1 && is_outsider(frame, *id),
+        // Every simulated server can be observed.
+        LeadershipSituation::Unobserved(_) => false,
         LeadershipSituation::Led(all) => {
             let holds = |(leader, reach): &(&NodeView, ReachableVoters)| {
                 is_true_reach(frame, leader, reach) && (reach.is_enough || !takes_write(frame, leader))

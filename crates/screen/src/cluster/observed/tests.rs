@@ -7,6 +7,7 @@ use raft_consensus::types::LogPosition;
 use raft_play_files::save::SaveFolders;
 use raft_server::machine::KeyValue;
 use raft_server::{Client, Cluster, JournalPage};
+use raft_simulator::explain::story::unstyled_sentence_text;
 
 use super::*;
 use crate::app::{App, Start};
@@ -209,6 +210,57 @@ fn repeated_step_is_narrated_once() {
     let (story, _) = play_to_end(recording);
     let repeated = story.iter().filter(|line| line.contains("rejects"));
     assert_eq!(repeated.count(), 2, "{story:#?}");
+}
+
+#[test]
+fn headline_says_no_leader_only_if_a_majority_knows_of_none() {
+    let recording = record_leader_change();
+    let state = recording.iter().find_map(|observation| match &observation.what {
+        Observed::State(_, incarnation, state) => Some((*incarnation, state.clone())),
+        _ => None,
+    });
+    let (incarnation, mut state) = state.expect("a state");
+    state.summary.role = RoleName::Follower;
+    state.summary.term = raft_consensus::types::Term::new(70);
+
+    for (reachable, leader, expected) in [
+        (
+            &[2][..],
+            Some(1),
+            "S2 reports that S1 leads term 70, but this screen can't reach S1.",
+        ),
+        (
+            &[2, 3],
+            Some(1),
+            "S2 reports that S1 leads term 70, but this screen can't reach S1.",
+        ),
+        (
+            &[2],
+            None,
+            "The leader is unknown, because this screen reaches too few voters.",
+        ),
+        (&[2, 3], None, "No leader."),
+    ] {
+        state.summary.leader = leader.map(NodeId::new);
+        let observe = |id| Observation {
+            at: VirtualTime::default(),
+            what: if reachable.contains(&id) {
+                Observed::State(NodeId::new(id), incarnation, state.clone())
+            } else {
+                Observed::Unreachable(NodeId::new(id), "no answer".to_owned())
+            },
+        };
+        let files = ObservedFiles {
+            store: SaveFolders::here(),
+            farewell: String::new(),
+        };
+        let world = ObservedWorld::recorded([2, 3, 1].map(observe).into());
+        let mut app = crate::app::start::new_observer_app(world, files, Start::default());
+        app.tick(Duration::from_millis(100));
+
+        let headline = unstyled_sentence_text(&app.frame_input().describe_situation());
+        assert!(headline.starts_with(expected), "{headline}");
+    }
 }
 
 /// The keys, the key bar and the commands must not offer what a real cluster refuses.

@@ -1,5 +1,6 @@
 //! The situation of the whole cluster: which servers lead, and whether that helps.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::Rule;
@@ -13,7 +14,7 @@ use crate::explain::faults::reach::ReachableVoters;
 use crate::explain::memory::is_sent_by_leader;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::row_content::RowContent;
-use crate::playground::{NodeView, Place, RoleView, Whereabouts};
+use crate::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
 
 /// The number of rows in which the latest election is searched.
 const SEARCHED_ROWS: usize = 8;
@@ -32,6 +33,58 @@ pub enum LeadershipSituation<'a> {
     Disturbed(&'a NodeView, NodeId),
     /// These servers lead, the highest term first. Each has the voters that it reaches.
     Led(Vec<(&'a NodeView, ReachableVoters)>),
+    /// An observer of real servers reaches no leader, but the cluster may have one.
+    Unobserved(UnobservedLeader),
+}
+
+/// What an observer knows about a leader among the real servers that it can't reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnobservedLeader {
+    /// A follower names the leader.
+    Reported {
+        /// The server that the observer reaches.
+        follower: NodeId,
+        /// The server that it follows.
+        leader: NodeId,
+        /// The term of both.
+        term: Term,
+    },
+    /// No server names a leader, but too few voters answer to rule one out.
+    Unknown,
+}
+
+impl UnobservedLeader {
+    /// Returns `None` if the observer reaches a leader, or can tell that there is none.
+    pub fn find(cluster: &ClusterView) -> Option<Self> {
+        if !cluster.is_observed || !cluster.leaders().is_empty() {
+            return None;
+        }
+
+        // The state of an unreachable server is outdated, and so is the leader of an earlier term.
+        let is_reachable = |id| cluster.node(id).is_some_and(|node| node.unreachable.is_none());
+        let reachable = || cluster.nodes.iter().filter(|node| is_reachable(node.id));
+        let highest_term = reachable().map(|node| node.term).max();
+        for node in reachable().filter(|node| Some(node.term) == highest_term) {
+            if let RoleView::Follower { leader: Some(leader) } = node.role
+                && !is_reachable(leader)
+            {
+                return Some(Self::Reported {
+                    follower: node.id,
+                    leader,
+                    term: node.term,
+                });
+            }
+        }
+
+        // A working leader has a majority of followers, so one of any majority would name it.
+        let has_reachable_majority = |voters: &BTreeSet<NodeId>| {
+            2 * voters.iter().filter(|id| is_reachable(**id)).count() > voters.len()
+        };
+        let reaches_majority = cluster
+            .configuration()
+            .is_some_and(|configuration| configuration.electorates().all(has_reachable_majority));
+        (!reaches_majority).then_some(Self::Unknown)
+    }
 }
 
 /// The reason why a cluster gets no leader that lasts.
@@ -53,6 +106,10 @@ impl<'a> ClusterOutlook<'a> {
     /// Returns which servers lead, or why none can, after the first `line_count` lines of the
     /// Story.
     pub fn assess_leadership(&self, story: &StoryHistory, line_count: usize) -> LeadershipSituation<'a> {
+        if let Some(unobserved) = UnobservedLeader::find(self.cluster) {
+            return LeadershipSituation::Unobserved(unobserved);
+        }
+
         let leaders = self.cluster.leaders();
         if leaders.is_empty() {
             return LeadershipSituation::NoLeader(self.explain_missing_leader(story, line_count));
