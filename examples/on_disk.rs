@@ -1,7 +1,7 @@
 //! A state machine that keeps its state on disk.
 //!
 //! It stores the index of the last entry together with its state, in one atomic write. After a restart,
-//! it skips the entries that it has.
+//! the server skips the entries up to that index.
 
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
@@ -43,10 +43,13 @@ impl Counter {
 impl StateMachine for Counter {
     // An error stops this server. Its next start applies the entry again.
     fn try_apply(&mut self, index: LogIndex, _command: &[u8]) -> io::Result<Bytes> {
-        if index > self.applied() {
-            self.store((index, self.state.1 + 1))?;
-        }
-        Ok(Bytes::new())
+        self.store((index, self.state.1 + 1))?;
+        Ok(self.query(b""))
+    }
+
+    // This is optional. Without it, a client can get `AnswerLost` if the process dies right after `store`.
+    fn stored_answer(&self, index: LogIndex, _command: &[u8]) -> io::Result<Option<Bytes>> {
+        Ok((index == self.applied()).then(|| self.query(b"")))
     }
 
     fn apply(&mut self, _: &[u8]) -> Bytes {
@@ -86,7 +89,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         let open = || Counter::open(folder.path().into()).expect("the file is readable");
         let cluster = raft_server::Cluster::in_directory(1, folder.path(), open)?;
         let leader = cluster.wait_for_leader();
-        leader.propose_command("count").wait()?;
+        assert_eq!(leader.propose_command("count").wait()?.answer, count);
         assert_eq!(leader.read("").wait()?.answer, count);
     }
     Ok(())

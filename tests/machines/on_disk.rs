@@ -12,9 +12,10 @@ use raft_play::types::LogIndex;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mistake {
-    SkipsNothing,
+    HidesItsIndex,
     ForgetsItsIndex,
-    RepeatsTheLastEntry,
+    ReportsAnEarlierIndex,
+    InventsAnswers,
     StoresItsIndexAtTheEnd,
     RestoresOnlyInMemory,
     KeepsItsIndexAtARestore,
@@ -85,8 +86,7 @@ impl StateMachine for Account {
 
     fn apply_at(&mut self, index: LogIndex, _: &[u8]) -> Bytes {
         let index = index.number();
-        let is_repeated = index == self.applied && self.has(Mistake::RepeatsTheLastEntry);
-        if index <= self.applied && !is_repeated && !self.has(Mistake::SkipsNothing) {
+        if index <= self.applied && self.has(Mistake::KeepsItsIndexAtARestore) {
             return Bytes::new();
         }
 
@@ -98,8 +98,16 @@ impl StateMachine for Account {
 
     fn applied(&self) -> LogIndex {
         // With this, a server restores also an older snapshot.
-        let is_silent = self.has(Mistake::KeepsItsIndexAtARestore);
-        LogIndex::new(if is_silent { 0 } else { self.applied })
+        if self.has(Mistake::KeepsItsIndexAtARestore) || self.has(Mistake::HidesItsIndex) {
+            return LogIndex::GENESIS;
+        }
+        let error = u64::from(self.has(Mistake::ReportsAnEarlierIndex));
+        LogIndex::new(self.applied.saturating_sub(error))
+    }
+
+    fn stored_answer(&self, index: LogIndex, _: &[u8]) -> io::Result<Option<Bytes>> {
+        let has_answer = index.number() == self.applied || self.has(Mistake::InventsAnswers);
+        Ok(has_answer.then(|| self.query(b"")))
     }
 
     fn query(&self, _: &[u8]) -> Bytes {
@@ -169,9 +177,9 @@ fn the_fuzzer_finds_each_mistake_about_restarts() {
     use Mistake::*;
 
     for (mistake, history) in [
-        (SkipsNothing, "on its disk: "),
+        (HidesItsIndex, "on its disk: "),
         (ForgetsItsIndex, "on its disk: "),
-        (RepeatsTheLastEntry, "on its disk: "),
+        (ReportsAnEarlierIndex, "on its disk: "),
         (StoresItsIndexAtTheEnd, "on its disk: "),
         (RestoresOnlyInMemory, "`restore` must write"),
         (KeepsItsIndexAtARestore, "and a snapshot through"),
@@ -183,6 +191,12 @@ fn the_fuzzer_finds_each_mistake_about_restarts() {
         );
     }
     assert_eq!(first_failure(None, 5), None);
+}
+
+#[test]
+fn the_fuzzer_finds_an_invented_answer() {
+    let detail = first_failure(Some(Mistake::InventsAnswers), 10).unwrap_or_default();
+    assert!(detail.contains("`stored_answer` must return"), "{detail}");
 }
 
 #[test]
@@ -201,9 +215,9 @@ fn real_servers_get_the_same_wrong_sums() {
 
     for (mistake, sum) in [
         (None, "20"),
-        (Some(SkipsNothing), "30"),
+        (Some(HidesItsIndex), "30"),
         (Some(ForgetsItsIndex), "30"),
-        (Some(RepeatsTheLastEntry), "30"),
+        (Some(ReportsAnEarlierIndex), "30"),
     ] {
         MISTAKE.set(mistake);
         let folder = tempfile::tempdir().unwrap();

@@ -46,10 +46,7 @@ pub trait StateMachine: Send + 'static {
     /// Applies the committed command of the entry at `index`. A state machine that keeps its state
     /// on disk overrides this method. It must write the index together with the state.
     ///
-    /// After a restart, the server applies all log entries after its snapshot again. So the index
-    /// can be one that the state already contains, up to [`applied`](Self::applied). The state must
-    /// then stay unchanged. If clients use sessions, the answer should be the same as before. A
-    /// [`Server`](crate::Server) keeps these answers itself, but a power failure can lose the last ones.
+    /// The server calls it only for entries after [`applied`](Self::applied).
     fn apply_at(&mut self, _index: LogIndex, command: &[u8]) -> Bytes {
         self.apply(command)
     }
@@ -79,10 +76,24 @@ pub trait StateMachine: Send + 'static {
 
     /// Returns the index of the last entry that the state contains.
     ///
-    /// A state machine that keeps its state on disk overrides this method. The server then does not restore
-    /// it from a snapshot that ends at this index or earlier, and asks for no snapshot below it.
+    /// A state machine that keeps its state on disk overrides this method. The server then skips the commands
+    /// up to this index. It does not restore the state from a snapshot that ends at this index or earlier, and
+    /// asks for no snapshot below it.
     fn applied(&self) -> LogIndex {
         LogIndex::GENESIS
+    }
+
+    /// Returns the answer that the command at `index` got, or `None` if the state machine has not stored it.
+    ///
+    /// After a restart, the server skips the commands up to [`applied`](Self::applied), but a session can still
+    /// repeat one. A [`Server`](crate::Server) records their answers, and asks only for those that a crash has
+    /// lost. After `None`, it answers a repetition with [`AnswerLost`](crate::AskError::AnswerLost).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the answer can't be read. The server then stops.
+    fn stored_answer(&self, _index: LogIndex, _command: &[u8]) -> io::Result<Option<Bytes>> {
+        Ok(None)
     }
 
     /// Answers a query about the current state, without changing it.

@@ -338,11 +338,9 @@ impl StateMachine for OnDisk {
     }
 
     fn apply_at(&mut self, index: LogIndex, command: &[u8]) -> Bytes {
-        if index > self.applied {
-            self.applied = index;
-            self.commands.push(String::from_utf8(command.to_vec()).unwrap());
-            self.save();
-        }
+        self.applied = index;
+        self.commands.push(String::from_utf8(command.to_vec()).unwrap());
+        self.save();
         Bytes::new()
     }
 

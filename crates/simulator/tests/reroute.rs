@@ -297,7 +297,8 @@ fn assert_answers_match_the_log(seeds: Range<u64>) -> (u32, u32, u32) {
                 | ClientAnswer::ChangeRefused(_)
                 | ClientAnswer::Joined(_)
                 | ClientAnswer::TransferStarted
-                | ClientAnswer::TransferRefused(_) => {
+                | ClientAnswer::TransferRefused(_)
+                | ClientAnswer::AnswerLost => {
                     panic!("seed {seed}: no answer to a proposal: {answer:?}")
                 }
             }

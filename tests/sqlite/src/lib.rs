@@ -77,10 +77,6 @@ impl Default for Accounts {
 
 impl StateMachine for Accounts {
     fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
-        if index <= self.applied {
-            return Ok("unknown".into());
-        }
-
         let name = String::from_utf8_lossy(command);
         let balance = self.change(index, |database| {
             database.query_row(ADD, [name], |row| row.get::<_, i64>(0))

@@ -80,6 +80,11 @@ pub enum AskError {
         /// The leader.
         leader: NodeId,
     },
+    /// The command was executed exactly once, but a crash has lost its answer. Do not send it as a new command.
+    /// This happens only to a state machine on disk that has no
+    /// [stored answer](crate::machine::StateMachine::stored_answer).
+    #[error("the command was executed, but the answer is lost; read the state to learn the result")]
+    AnswerLost,
 }
 
 fn not_leader_message(leader: Option<NodeId>) -> String {
@@ -95,7 +100,7 @@ impl AskError {
     pub fn had_no_effect(&self) -> bool {
         !matches!(
             self,
-            Self::Unknown | Self::Stopped | Self::Session(SessionRefusal::NoSession)
+            Self::Unknown | Self::Stopped | Self::Session(SessionRefusal::NoSession) | Self::AnswerLost
         )
     }
 
@@ -126,7 +131,8 @@ impl AskError {
             | Self::ChangeRefused(_)
             | Self::TransferRefused(_)
             | Self::Session(_)
-            | Self::Unknown => false,
+            | Self::Unknown
+            | Self::AnswerLost => false,
         }
     }
 
@@ -151,6 +157,7 @@ impl AskError {
             ClientAnswer::SessionRefused { reason, .. } => Err(Self::Session(reason)),
             ClientAnswer::Overwritten { .. } => Err(Self::Overwritten),
             ClientAnswer::Unknown => Err(Self::Unknown),
+            ClientAnswer::AnswerLost => Err(Self::AnswerLost),
             ClientAnswer::Done { .. }
             | ClientAnswer::SessionOpened(_)
             | ClientAnswer::SessionClosed(_)
@@ -183,6 +190,7 @@ mod tests {
             (AskError::Session(SessionRefusal::NoSession), false),
             (AskError::Unknown, false),
             (AskError::Stopped, false),
+            (AskError::AnswerLost, false),
         ] {
             assert_eq!(error.had_no_effect(), had_no_effect, "{error:?}");
             assert_eq!(

@@ -1,11 +1,12 @@
 //! The answers that a state machine on disk has given in sessions.
 //!
-//! After a restart, such a state machine skips the commands that its state contains, and usually no
-//! longer knows their answers. But a client can still repeat one, so the server keeps them in a file.
+//! After a restart, the server skips the commands that such a state contains. But a client can still repeat one,
+//! so the server keeps their answers in a file.
 //!
 //! A record has the session, the serial number and the length of the answer in 8 bytes each, the answer,
 //! and the CRC-32C of all that in 4 bytes. Numbers are big-endian. Records are not synced, because that
-//! would cost a sync for each command. So they survive a crash, but a power failure can lose the last ones.
+//! would cost a sync for each command. So a power failure can lose the last ones. A crash loses one answer if it
+//! comes between the state machine's write and the record.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -83,7 +84,9 @@ impl SessionAnswerFile {
         let mut records = Vec::new();
         for (id, session) in table.iter() {
             for (serial, answer) in &session.answers {
-                records.extend(encode_record((id, *serial), answer));
+                if let Some(answer) = answer {
+                    records.extend(encode_record((id, *serial), answer));
+                }
             }
         }
 
@@ -151,7 +154,8 @@ mod tests {
         }
     }
 
-    /// Acts like a state machine on disk. Its answer is the command, unless its state contains the entry.
+    /// Acts like a state machine on disk. Its answer is the command. It stores only the answer `kept`, and
+    /// writes nothing for the command `look`.
     struct Echo {
         applied: LogIndex,
     }
@@ -162,11 +166,15 @@ mod tests {
         }
 
         fn apply_at(&mut self, index: LogIndex, command: &[u8]) -> Bytes {
-            if index <= self.applied {
-                return "skipped".into();
+            assert!(index > self.applied, "the state already contains {index}");
+            if command != b"look" {
+                self.applied = index;
             }
-            self.applied = index;
             Bytes::copy_from_slice(command)
+        }
+
+        fn stored_answer(&self, _: LogIndex, command: &[u8]) -> io::Result<Option<Bytes>> {
+            Ok((command == b"kept").then(|| "kept".into()))
         }
 
         fn applied(&self) -> LogIndex {
@@ -253,11 +261,39 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
 
         // The state contains entry 3, but the server has crashed before it has recorded the answer.
-        Run::start(folder.path(), 3).apply(&request(1, 1, 1, "a"));
+        Run::start(folder.path(), 3).apply(&request(1, 1, 1, "kept"));
 
         let mut file = SessionAnswerFile::open(folder.path()).unwrap();
         let key = (SessionId::new(1), SerialNumber::new(1));
-        assert_eq!(file.take_earlier(key), Some("skipped".into()));
+        assert_eq!(file.take_earlier(key), Some("kept".into()));
+    }
+
+    #[test]
+    fn answer_without_a_record_stays_lost_across_restarts() {
+        let folder = tempfile::tempdir().unwrap();
+
+        // The first start rewrites the file for the second command.
+        for applied in [3, 4] {
+            let mut run = Run::start(folder.path(), applied);
+            assert_eq!(run.apply(&request(1, 1, 1, "a")), Execution::AnswerLost);
+            assert_eq!(run.apply(&request(1, 2, 1, "")), Execution::Executed("".into()));
+
+            assert_eq!(run.apply(&request(1, 1, 1, "a")), Execution::AnswerLost);
+            assert_eq!(run.apply(&request(1, 2, 1, "")), Execution::Repeated("".into()));
+        }
+    }
+
+    #[test]
+    fn answer_to_a_command_that_writes_nothing_is_recorded() {
+        let folder = tempfile::tempdir().unwrap();
+
+        for applied in [0, 5] {
+            let mut run = Run::start(folder.path(), applied);
+            for (serial, text) in (1..).zip(["a", "look", "b"]) {
+                let execution = run.apply(&request(1, serial, 1, text));
+                assert_eq!(execution, Execution::Executed(text.into()));
+            }
+        }
     }
 
     #[test]

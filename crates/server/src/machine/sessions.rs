@@ -9,6 +9,11 @@
 //! is the cluster time in the log and never a local clock. So all servers expire a session at the
 //! same entry. A command for a session that has ended is refused, because the servers no longer
 //! know whether they executed it before.
+//!
+//! A crash can lose an answer of a state machine on disk. The session then remembers only that the command was
+//! executed. So servers can differ in the answers that they have, but never in the commands that they execute.
+
+mod encoding;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
@@ -51,7 +56,7 @@ pub(crate) struct ApplyError {
 }
 
 /// All open sessions. They are part of the replicated state: servers that have applied the same
-/// entries have equal tables.
+/// entries have equal tables, except for lost answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SessionTable {
     /// Latest cluster time in the applied entries.
@@ -68,8 +73,8 @@ pub struct Session {
     pub used: ClusterTime,
     /// The client has acknowledged all serial numbers below this one. Their answers were discarded.
     pub acknowledged: SerialNumber,
-    /// Stored answers by serial number.
-    pub answers: BTreeMap<SerialNumber, Bytes>,
+    /// The executed commands by serial number, with their answers. `None` if the answer is lost.
+    pub answers: BTreeMap<SerialNumber, Option<Bytes>>,
 }
 
 /// Effect of applying an entry.
@@ -89,6 +94,8 @@ pub enum Execution {
     Expired(Vec<SessionId>),
     /// The command was not executed.
     Refused(SessionRefusal),
+    /// The command had already been executed, but this server does not have its answer.
+    AnswerLost,
 }
 
 /// Why a command was not executed, or a session not closed.
@@ -224,7 +231,8 @@ impl<M: StateMachine> Sessions<M> {
         Ok(match payload {
             Payload::Noop | Payload::Configuration(_) => Execution::Nothing,
             Payload::Command(command) => {
-                Execution::Executed(apply_command(&mut self.machine, index, self.table.time, command)?)
+                let answer = apply_command(&mut self.machine, index, self.table.time, command)?;
+                answer.map_or(Execution::AnswerLost, Execution::Executed)
             }
             Payload::OpenSession { timeout } => Execution::Opened(self.table.open(index, *timeout)),
             Payload::CloseSession(session) => self.table.close(*session),
@@ -260,7 +268,9 @@ impl<M: StateMachine> Sessions<M> {
         };
 
         match session.answers.get(&request.serial) {
-            Some(answer) if check == SerialCheck::Kept => return Ok(Execution::Repeated(answer.clone())),
+            Some(answer) if check == SerialCheck::Kept => {
+                return Ok(answer.clone().map_or(Execution::AnswerLost, Execution::Repeated));
+            }
             // The check is switched off, so the repetition is executed again.
             Some(_) => {
                 self.again.insert(index);
@@ -271,23 +281,28 @@ impl<M: StateMachine> Sessions<M> {
             None => {}
         }
 
-        // After a restart, a state machine on disk skips the commands that it contains, and usually no
-        // longer knows their answers. The answer file has the original ones.
         let key = (request.session, request.serial);
         let mut answer_file = self.answer_file.as_mut().and_then(Arc::get_mut);
-        let is_already_in_state = index <= self.machine.applied();
-        let original_answer = match &mut answer_file {
-            Some(file) if is_already_in_state => file.take_earlier(key),
-            Some(_) | None => None,
-        };
-        let new_answer = apply_command(&mut self.machine, index, time, &request.command)?;
-        let answer = original_answer.unwrap_or(new_answer);
+        let mut answer = apply_command(&mut self.machine, index, time, &request.command)?;
+        if answer.is_none() {
+            // The state on disk has contained this command since before the restart.
+            answer = match answer_file.as_mut().and_then(|file| file.take_earlier(key)) {
+                Some(recorded) => Some(recorded),
+                None => self.machine.stored_answer(index, &request.command)?,
+            };
+        }
         session.answers.insert(request.serial, answer.clone());
+        let Some(answer) = answer else {
+            return Ok(Execution::AnswerLost);
+        };
 
-        // Record the answer if this is the newest command in the state on disk. That includes the last
-        // skipped one, because a crash can have come between that command and its record.
+        // Record the answer unless the state on disk has later commands. That includes the last skipped
+        // command, because a crash can have come between that command and its record.
+        let applied = self.machine.applied();
+        let is_on_disk = applied > LogIndex::GENESIS;
         if let Some(file) = answer_file
-            && index == self.machine.applied()
+            && is_on_disk
+            && index >= applied
         {
             file.append(key, &answer, &self.table)?;
         }
@@ -384,97 +399,6 @@ impl SessionTable {
         }
         Ok(session)
     }
-}
-
-/// Serialization. All numbers have eight bytes, little-endian.
-///
-/// - Table: the cluster time in nanoseconds, the number of sessions, then the sessions.
-/// - Session: its ID, timeout and last use in nanoseconds, the acknowledged serial number, the
-///   number of answers, then the answers.
-/// - Answer: its serial number, its length in bytes, then the bytes.
-impl SessionTable {
-    /// Serializes the table for a snapshot.
-    pub fn encode(&self) -> Bytes {
-        let mut bytes = Vec::new();
-        let mut write = |number: u64| bytes.extend(number.to_le_bytes());
-        write(self.time.nanos());
-        write(self.open.len() as u64);
-        for (id, session) in &self.open {
-            write_session(&mut bytes, *id, session);
-        }
-        Bytes::from(bytes)
-    }
-
-    /// Deserializes a table. Returns it with the remaining bytes, or `None` if the bytes are
-    /// invalid.
-    pub fn decode(mut bytes: &[u8]) -> Option<(Self, &[u8])> {
-        let time = ClusterTime::from_nanos(read_number(&mut bytes)?);
-        let count = read_number(&mut bytes)?;
-
-        let mut open = BTreeMap::new();
-        for _ in 0..count {
-            let (id, session) = read_session(&mut bytes)?;
-            let is_in_order = open.last_key_value().is_none_or(|(last, _)| *last < id);
-            if !is_in_order || session.used > time {
-                return None;
-            }
-            open.insert(id, session);
-        }
-        Some((Self { time, open }, bytes))
-    }
-}
-
-fn write_session(bytes: &mut Vec<u8>, id: SessionId, session: &Session) {
-    let timeout = u64::try_from(session.timeout.as_nanos()).unwrap_or(u64::MAX);
-    let numbers = [
-        id.number(),
-        timeout,
-        session.used.nanos(),
-        session.acknowledged.number(),
-        session.answers.len() as u64,
-    ];
-    bytes.extend(numbers.iter().flat_map(|number| number.to_le_bytes()));
-    for (serial, answer) in &session.answers {
-        bytes.extend(serial.number().to_le_bytes());
-        bytes.extend((answer.len() as u64).to_le_bytes());
-        bytes.extend_from_slice(answer);
-    }
-}
-
-fn read_session(bytes: &mut &[u8]) -> Option<(SessionId, Session)> {
-    let mut next_number = || read_number(bytes);
-    let id = SessionId::new(next_number()?);
-    let timeout = Duration::from_nanos(next_number()?);
-    let used = ClusterTime::from_nanos(next_number()?);
-    let acknowledged = SerialNumber::new(next_number()?);
-    let answer_count = next_number()?;
-
-    let mut answers = BTreeMap::new();
-    for _ in 0..answer_count {
-        let serial = SerialNumber::new(read_number(bytes)?);
-        let length = usize::try_from(read_number(bytes)?).ok()?;
-        let (answer, rest) = bytes.split_at_checked(length)?;
-        *bytes = rest;
-
-        let is_in_order = answers.last_key_value().is_none_or(|(last, _)| *last < serial);
-        if !is_in_order || serial < acknowledged || answers.len() >= WINDOW {
-            return None;
-        }
-        answers.insert(serial, Bytes::copy_from_slice(answer));
-    }
-    let session = Session {
-        timeout,
-        used,
-        acknowledged,
-        answers,
-    };
-    Some((id, session))
-}
-
-fn read_number(bytes: &mut &[u8]) -> Option<u64> {
-    let (number, rest) = bytes.split_first_chunk::<8>()?;
-    *bytes = rest;
-    Some(u64::from_le_bytes(*number))
 }
 
 #[cfg(test)]

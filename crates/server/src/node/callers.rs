@@ -347,6 +347,7 @@ fn to_client_answer(position: LogPosition, payload: &Payload, execution: &Execut
             index,
             answer: answer.clone(),
         },
+        Execution::AnswerLost => ClientAnswer::AnswerLost,
         Execution::Nothing | Execution::Expired(_) => ClientAnswer::Done {
             index,
             answer: answer_bytes(execution, payload),

@@ -166,7 +166,7 @@ pub(super) fn answer_bytes(execution: &Execution, payload: &Payload) -> Bytes {
         (Execution::Opened(session) | Execution::Closed(session), _) => Bytes::from(session.to_string()),
         (Execution::Refused(refusal), _) => Bytes::from(refusal.to_string()),
         (Execution::Nothing, Payload::Configuration(configuration)) => Bytes::from(configuration.to_string()),
-        (Execution::Nothing | Execution::Expired(_), _) => Bytes::new(),
+        (Execution::Nothing | Execution::Expired(_) | Execution::AnswerLost, _) => Bytes::new(),
     }
 }
 
@@ -217,6 +217,8 @@ pub enum ClientAnswer {
         /// Index of the lost entry.
         index: LogIndex,
     },
+    /// The command was executed before, but this server has lost its answer.
+    AnswerLost,
 }
 
 /// Leaves out the reason why a leader refused, because the leader's event contains it. Saves contain
@@ -243,6 +245,7 @@ impl Hash for ClientAnswer {
             Self::Overwritten { index } => (13_u64, index).hash(state),
             Self::Unknown => 14_u64.hash(state),
             Self::Refused(DiskFull | Behind { .. }) => 15_u64.hash(state),
+            Self::AnswerLost => 16_u64.hash(state),
         }
     }
 }
@@ -262,7 +265,8 @@ impl ClientAnswer {
             | Self::Read { .. }
             | Self::Joined(_)
             | Self::TransferStarted
-            | Self::Unknown => false,
+            | Self::Unknown
+            | Self::AnswerLost => false,
         }
     }
 }

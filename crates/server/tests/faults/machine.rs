@@ -139,19 +139,14 @@ impl StateMachine for OnDisk {
         }
         self.switches.delay(Trouble::SlowMachine, self.id, 60);
         self.switches.fail(Trouble::FailingMachine, self.id)?;
-        if index > self.applied() {
-            let before = State::decode(&self.bytes);
-            let value = String::from_utf8_lossy(command).parse().unwrap_or(before.value);
-            self.store(
-                State {
-                    value,
-                    counter: before.counter + u64::from(command == b"increment"),
-                    commands: before.commands + 1,
-                }
-                .encode(index),
-            )?;
-        }
-        // For a command that is skipped, this is the answer to a later one.
+
+        let before = State::decode(&self.bytes);
+        let after = State {
+            value: String::from_utf8_lossy(command).parse().unwrap_or(before.value),
+            counter: before.counter + u64::from(command == b"increment"),
+            commands: before.commands + 1,
+        };
+        self.store(after.encode(index))?;
         Ok(self.bytes.clone())
     }
 

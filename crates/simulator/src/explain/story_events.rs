@@ -431,6 +431,6 @@ pub(super) fn translate_client_answer(
         | ClientAnswer::ChangeRefused(_)
         | ClientAnswer::TransferRefused(_)
         | ClientAnswer::Overwritten { .. } => RequestAnswer::Refused,
-        ClientAnswer::Unknown => RequestAnswer::Unknown,
+        ClientAnswer::Unknown | ClientAnswer::AnswerLost => RequestAnswer::Unknown,
     }
 }

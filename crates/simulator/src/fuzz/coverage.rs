@@ -192,7 +192,7 @@ fn counter_of_answer(answer: &ClientAnswer) -> Option<Counter> {
         ClientAnswer::SessionOpened(_) => Some(Counter::Sessions),
         ClientAnswer::SessionClosed(_) => Some(Counter::SessionsClosed),
         ClientAnswer::Overwritten { .. } => Some(Counter::Overwritten),
-        ClientAnswer::Unknown => Some(Counter::Unknown),
+        ClientAnswer::Unknown | ClientAnswer::AnswerLost => Some(Counter::Unknown),
         ClientAnswer::SessionRefused { .. }
         | ClientAnswer::Refused(_)
         | ClientAnswer::Read { .. }

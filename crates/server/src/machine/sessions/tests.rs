@@ -318,9 +318,55 @@ fn decode_refuses_a_table_that_no_server_can_have() {
         ("an answer occurs twice", vec![session(1, 0, 1, &[2, 2])]),
         ("an answer is acknowledged", vec![session(1, 0, 2, &[1])]),
         ("the window overflows", vec![session(1, 0, 1, &too_many)]),
+        ("the list of lost answers is missing", vec![session(0, 0, 1, &[])]),
     ] {
         assert!(!is_valid(&sessions), "{defect}");
     }
+}
+
+/// Returns a table in which session 1 has lost the answer to command 1, and has an empty one to command 2.
+fn table_with_a_lost_answer() -> SessionTable {
+    let mut table = sessions_after(&[open(10)]).table;
+    let session = table.open.get_mut(&SessionId::new(1)).unwrap();
+    session.answers.insert(SerialNumber::new(1), None);
+    session.answers.insert(SerialNumber::new(2), Some(Bytes::new()));
+    table
+}
+
+#[test]
+fn lost_answer_differs_from_an_empty_one_after_a_snapshot() {
+    let (table, _) = SessionTable::decode(&table_with_a_lost_answer().encode()).unwrap();
+    assert_eq!(table, table_with_a_lost_answer());
+
+    let mut restored = Sessions::with(KeyValue::default(), table);
+    let mut apply = |payload| restored.apply(LogIndex::new(9), &payload, SerialCheck::Kept);
+
+    assert_eq!(apply(guarded(1, 1, 1, "x=1")), Execution::AnswerLost);
+    assert_eq!(apply(guarded(1, 2, 1, "x=1")), Execution::Repeated(Bytes::new()));
+    assert_eq!(
+        apply(guarded(0, 1, 1, "x=1")),
+        Execution::Refused(SessionRefusal::NoSession)
+    );
+    assert_eq!(restored.machine().query(b"x"), KeyValue::default().query(b"x"));
+}
+
+/// That release sees two sessions, and keeps the first one unchanged when it discards an answer of the second.
+#[test]
+fn lost_answers_have_a_form_that_release_0_2_0_reads_and_passes_on() {
+    let encode = |session: &[u64]| -> Vec<u8> {
+        let list = [0, u64::MAX, 0, u64::MAX, 1, u64::MAX, 16, 1, 1];
+        let numbers = [&[0, 2][..], &list, session].concat();
+        numbers.into_iter().flat_map(u64::to_le_bytes).collect()
+    };
+    let mut table = table_with_a_lost_answer();
+    let timeout = u64::try_from(table.open[&SessionId::new(1)].timeout.as_nanos()).unwrap();
+    assert_eq!(table.encode(), encode(&[1, timeout, 0, 1, 2, 1, 0, 2, 0]));
+
+    let session = table.open.get_mut(&SessionId::new(1)).unwrap();
+    session.acknowledged = SerialNumber::new(2);
+    session.answers.pop_first();
+    let passed_on = encode(&[1, timeout, 0, 2, 1, 2, 0]);
+    assert_eq!(SessionTable::decode(&passed_on), Some((table, &[][..])));
 }
 
 #[test]

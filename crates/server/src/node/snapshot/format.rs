@@ -67,8 +67,8 @@ fn read_session_table_section(data: &mut impl BufRead, length: u64) -> Result<Se
     let Some((table, [])) = SessionTable::decode(&encoded_table) else {
         return Err(malformed());
     };
-    // Equal states must have equal bytes.
-    let is_canonical = table != SessionTable::default() && table.encode() == encoded_table;
+    // Equal states must have equal bytes, and the default table has no section.
+    let is_canonical = SessionTable::default().encode() != encoded_table;
 
     let second = read_section_header(data, first.remaining_bytes - first.length)?;
     if !is_canonical || !second.is_final_machine_section() {

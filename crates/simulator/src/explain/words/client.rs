@@ -43,8 +43,14 @@ pub(crate) fn describe_applied_entry(
         (Execution::Refused(reason), Payload::SessionCommand(command)) => {
             return session::describe_refused_command(memory, server, index, command, *reason);
         }
-        (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
-        }
+        (
+            Execution::Executed(_)
+            | Execution::Nothing
+            | Execution::Repeated(_)
+            | Execution::Refused(_)
+            | Execution::AnswerLost,
+            _,
+        ) => {}
     }
 
     let content = match payload {
@@ -154,7 +160,10 @@ pub(crate) fn describe_client_answer(
             server.names.of(*assigned_id),
         )),
         ClientAnswer::Overwritten { index } => Some(describe_overwritten_command(server, *index)),
-        ClientAnswer::Unknown => Some(describe_unknown_outcome(server, memory.node(server.id).is_down)),
+        // A simulated server rebuilds its state from the log, so it never loses an answer.
+        ClientAnswer::Unknown | ClientAnswer::AnswerLost => {
+            Some(describe_unknown_outcome(server, memory.node(server.id).is_down))
+        }
     }
 }
 

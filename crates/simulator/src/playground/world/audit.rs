@@ -160,6 +160,8 @@ impl ClientAnswerAudit {
             ClientAnswer::ChangeRefused(_) => change.is_some(),
             // The property `RefusedHasNoEffect` covers these answers.
             ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } | ClientAnswer::Unknown => true,
+            // A simulated server rebuilds its state from the log, so it has every answer.
+            ClientAnswer::AnswerLost => false,
         }
     }
 

@@ -166,7 +166,7 @@ impl Call {
             ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
                 self.answer.get_or_insert_with(|| (at, answer.clone()));
             }
-            ClientAnswer::Unknown => self.is_lost = true,
+            ClientAnswer::Unknown | ClientAnswer::AnswerLost => self.is_lost = true,
             ClientAnswer::SessionRefused { .. }
             | ClientAnswer::Refused(_)
             | ClientAnswer::Overwritten { .. } => {}

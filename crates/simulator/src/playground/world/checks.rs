@@ -422,7 +422,8 @@ impl SafetyChecks {
             | ClientAnswer::SessionOpened(_)
             | ClientAnswer::SessionClosed(_)
             | ClientAnswer::SessionRefused { .. }
-            | ClientAnswer::Unknown => {}
+            | ClientAnswer::Unknown
+            | ClientAnswer::AnswerLost => {}
         }
     }
 
@@ -486,7 +487,11 @@ fn command_effect_and_answer(execution: &Execution) -> Option<(Effect, &[u8])> {
         Execution::Executed(answer) => Some((Effect::First, &answer[..])),
         Execution::Repeated(answer) => Some((Effect::Repeat, &answer[..])),
         Execution::Refused(_) => Some((Effect::Refused, &[][..])),
-        Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) => None,
+        Execution::Nothing
+        | Execution::Opened(_)
+        | Execution::Closed(_)
+        | Execution::Expired(_)
+        | Execution::AnswerLost => None,
     }
 }
 

@@ -467,7 +467,8 @@ fn execution_answer(execution: &Execution) -> &[u8] {
         | Execution::Opened(_)
         | Execution::Closed(_)
         | Execution::Expired(_)
-        | Execution::Refused(_) => &[],
+        | Execution::Refused(_)
+        | Execution::AnswerLost => &[],
     }
 }
 
@@ -516,7 +517,8 @@ fn hash_answer(execution: &Execution) -> u64 {
         | Execution::Opened(_)
         | Execution::Closed(_)
         | Execution::Expired(_)
-        | Execution::Refused(_)) => {
+        | Execution::Refused(_)
+        | Execution::AnswerLost) => {
             other.hash(&mut hasher);
         }
     }

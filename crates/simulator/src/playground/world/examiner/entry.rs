@@ -16,13 +16,14 @@ pub(in crate::playground::world) struct StateMachineInputEntry {
 }
 
 impl StateMachineInputEntry {
-    /// Applies the entry, and returns the answer. An advance of the time has an empty answer.
+    /// Applies the entry, and returns the answer. It is empty for an advance of the time, and for a command
+    /// that the state already contains.
     pub(super) fn apply_to(&self, machine: &mut impl StateMachine) -> io::Result<Bytes> {
         let Some(command) = self.payload.command() else {
             advance_time(machine, self.index, self.time);
             return Ok(Bytes::new());
         };
-        apply_command(machine, self.index, self.time, command)
+        Ok(apply_command(machine, self.index, self.time, command)?.unwrap_or_default())
     }
 }
 

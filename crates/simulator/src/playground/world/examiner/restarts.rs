@@ -36,6 +36,7 @@ enum StepAfterRestart {
     None,
     SecondCrash,
     OwnSnapshot,
+    RepeatedCommand,
 }
 
 impl FailedRestartScenario {
@@ -43,7 +44,7 @@ impl FailedRestartScenario {
     pub(super) fn advice(&self) -> &'static str {
         match (self.snapshot, self.next_step) {
             (None, StepAfterRestart::None) => {
-                "`open_in` must find the state and its index, and entries up to that are skipped"
+                "`open_in` must find the state and its index, and `applied` must return that index"
             }
             (None, StepAfterRestart::SecondCrash) => "Check what it writes after `open_in`",
             (Some(_), StepAfterRestart::None) => "Check `applied`, and the index after `restore`",
@@ -51,6 +52,9 @@ impl FailedRestartScenario {
                 "`restore` must write the state and its index to the disk"
             }
             (_, StepAfterRestart::OwnSnapshot) => "A snapshot after a restart must have the whole state",
+            (_, StepAfterRestart::RepeatedCommand) => {
+                "`stored_answer` must return the answer that this index got, or `None`"
+            }
         }
     }
 }
@@ -68,6 +72,7 @@ impl fmt::Display for FailedRestartScenario {
             StepAfterRestart::None => "",
             StepAfterRestart::SecondCrash => ", and then restarts again",
             StepAfterRestart::OwnSnapshot => ", and then sends a snapshot",
+            StepAfterRestart::RepeatedCommand => ", and then answers a repeated command",
         })
     }
 }
@@ -107,9 +112,12 @@ pub(super) fn check_all_scenarios<M: Inspect + Default>(
 
     // Keep what a crash would leave on the disk, before the first entry and after each one.
     let mut crash_states = vec![(LogIndex::GENESIS, running.open_copy()?)];
+    let mut answers = Vec::new();
     for entry in entries {
-        entry.apply_to(&mut running.machine)?;
-        crash_states.push((entry.index, running.open_copy()?));
+        answers.push((entry, entry.apply_to(&mut running.machine)?));
+        let crash_state = running.open_copy()?;
+        check_stored_answers(&crash_state.machine, entry.index, &answers)?;
+        crash_states.push((entry.index, crash_state));
     }
 
     // Only the first failure is reported, so begin with the simplest scenario: no snapshot, and all entries
@@ -122,6 +130,30 @@ pub(super) fn check_all_scenarios<M: Inspect + Default>(
         }
     }
     Ok(restarts)
+}
+
+/// Checks that a state machine invents no answer after a crash that left the entries through `stored` on its
+/// disk. `answers` has the answers from before the crash.
+fn check_stored_answers<M: Inspect>(
+    machine: &M,
+    stored: LogIndex,
+    answers: &[(&StateMachineInputEntry, Bytes)],
+) -> Result<(), StateMachineMistake> {
+    let scenario = FailedRestartScenario {
+        stored,
+        snapshot: None,
+        next_step: StepAfterRestart::RepeatedCommand,
+    };
+    for (entry, answer) in answers {
+        if let Some(command) = entry.payload.command()
+            && entry.index <= machine.applied()
+            && let Some(stored_answer) = machine.stored_answer(entry.index, command)?
+        {
+            StateDifference::compare_answers([(machine, &answer[..]), (machine, &stored_answer[..])])
+                .map_err(|difference| StateMachineMistake::Restart(scenario, difference))?;
+        }
+    }
+    Ok(())
 }
 
 /// Applies the entries to a new state machine. Returns its final state, and a snapshot at the middle entry
