@@ -206,9 +206,7 @@ impl TcpCluster {
     pub fn add(&self, running: &Client) -> Result<u64, TcpClusterError> {
         // The token only needs to be a random number.
         let token = JoinToken::new(founding::draw_cluster_id().number());
-        let id = running
-            .add_server_with_retries(token)
-            .map_err(TcpClusterError::Add)?;
+        let id = running.add_server(token).map_err(TcpClusterError::Add)?;
         if !is_folder_empty(&self.folder_of(id))? {
             return Err(TcpClusterError::Founded(self.folder_of(id)));
         }

@@ -4,8 +4,10 @@ mod alarm;
 mod cache;
 mod client;
 mod identity;
+mod lost_answers;
 mod lost_folder;
 pub(crate) mod recovery;
+mod snapshot_requests;
 mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -116,6 +118,30 @@ fn servers_join_lead_and_leave() {
     while target.status().unwrap().role != RoleName::Leader {
         std::thread::sleep(Duration::from_millis(5));
     }
+}
+
+#[test]
+fn a_membership_change_waits_for_an_election() {
+    let (cluster, network) = steady::start_without_leader(3, |options, begin, network| {
+        Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
+            network.connect(&options, mailbox)
+        })
+    });
+    let removal = cluster.servers()[1].remove(NodeId::new(3));
+    let removal = removal
+        .wait_timeout(Duration::from_millis(100))
+        .expect_err("it retries");
+
+    network.elect_leader(cluster.servers());
+
+    removal.wait().unwrap();
+    let members = cluster
+        .wait_for_leader()
+        .status()
+        .unwrap()
+        .configuration
+        .members();
+    assert!(!members.contains(&NodeId::new(3)));
 }
 
 /// If the answer to a change was lost, the client must learn from the second one that the change

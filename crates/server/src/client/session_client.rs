@@ -53,7 +53,8 @@ impl SessionClient {
     /// Returns an error if no server has answered in time, or if a retry can't succeed.
     ///
     /// If [`AskError::had_no_effect`] is false, the command may have taken effect, or may still do
-    /// so until the next command is answered. It never takes effect twice.
+    /// so until the next command is answered. It never takes effect twice. [`AskError::AnswerLost`] means
+    /// that it has taken effect, but that none of these servers could supply its answer.
     pub fn propose(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
         block_on(self.propose_async(command))
     }

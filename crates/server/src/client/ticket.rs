@@ -1,5 +1,6 @@
 //! Answers to client requests.
 
+use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -17,15 +18,20 @@ use crate::node::ClientAnswer;
 /// not cancel the request.
 ///
 /// A request normally ends within four election timeouts, even without a majority. A slow link, a slow state
-/// machine or full memory can delay it, so use [`wait_timeout`](Self::wait_timeout) to limit the wait.
+/// machine or full memory can delay it, so use [`wait_timeout`](Self::wait_timeout) to limit the wait. The ticket
+/// of a [membership change](crate::Client::reconfigure) retries while you wait, for up to ten seconds.
 ///
 /// Any runtime can await a ticket. See `examples/awaiting.rs`.
-#[derive(Debug)]
 #[must_use = "the request can fail, and only the ticket reports it"]
-pub struct Ticket<T> {
-    receiver: oneshot::AsyncReceiver<ClientAnswer>,
-    /// Extracts the result from the answer. Returns `None` for a failure, or an answer of another kind.
-    read: fn(&ClientAnswer) -> Option<T>,
+pub struct Ticket<T>(TicketAttempts<T>);
+
+enum TicketAttempts<T> {
+    One {
+        receiver: oneshot::AsyncReceiver<ClientAnswer>,
+        /// Extracts the result from the answer. Returns `None` for a failure, or an answer of another kind.
+        read: fn(&ClientAnswer) -> Option<T>,
+    },
+    Several(Pin<Box<dyn Future<Output = Result<T, AskError>> + Send>>),
 }
 
 /// Answer to a command that was applied.
@@ -66,10 +72,15 @@ impl<T> Ticket<T> {
         receiver: oneshot::Receiver<ClientAnswer>,
         read: fn(&ClientAnswer) -> Option<T>,
     ) -> Self {
-        Self {
+        Self(TicketAttempts::One {
             receiver: receiver.into_future(),
             read,
-        }
+        })
+    }
+
+    /// Creates the ticket of a request that `attempts` repeats.
+    pub(super) fn retrying(attempts: impl Future<Output = Result<T, AskError>> + Send + 'static) -> Self {
+        Self(TicketAttempts::Several(Box::pin(attempts)))
     }
 
     /// Blocks until the answer arrives.
@@ -97,13 +108,21 @@ impl<T> Future for Ticket<T> {
     type Output = Result<T, AskError>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let read = self.read;
-        Pin::new(&mut self.receiver)
-            .poll(context)
-            .map(|received| match received {
-                Ok(reply) => to_result(reply, read),
-                Err(oneshot::RecvError) => Err(AskError::Stopped),
-            })
+        match &mut self.0 {
+            TicketAttempts::One { receiver, read } => {
+                Pin::new(receiver).poll(context).map(|received| match received {
+                    Ok(reply) => to_result(reply, *read),
+                    Err(oneshot::RecvError) => Err(AskError::Stopped),
+                })
+            }
+            TicketAttempts::Several(attempts) => attempts.as_mut().poll(context),
+        }
+    }
+}
+
+impl<T> fmt::Debug for Ticket<T> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Ticket").finish_non_exhaustive()
     }
 }
 

@@ -120,6 +120,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.refuses_snapshots = self.budget == MemoryBudget::Automatic;
     }
 
+    /// True if this server's last snapshot could not be taken, written or read.
+    pub(crate) fn has_last_snapshot_failed(&self) -> bool {
+        self.snapshot_retry.has_failed()
+    }
+
     /// True if snapshots keep the log within its share.
     pub(super) fn needs_snapshots_for_memory(&self) -> bool {
         self.cache.is_none() && self.can_compact()
@@ -144,7 +149,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns the last index in the current snapshot, or 0 without one.
-    pub(super) fn snapshot_index(&self) -> LogIndex {
+    pub(crate) fn snapshot_index(&self) -> LogIndex {
         let snapshot = self.state().persistent.snapshot.as_ref();
         snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
     }

@@ -155,13 +155,13 @@ fn removal_of_the_running_majority_must_be_forced() {
             .into_iter()
             .find(|peer| peer.id == down && peer.heard.as_secs() >= 1)
     });
-    for refused in [
-        leader.remove(other),
-        leader.demote(other),
-        leader.remove(leader.id()),
+    for change in [
+        MembershipChange::Remove(other),
+        MembershipChange::Demote(other),
+        MembershipChange::Remove(leader.id()),
     ] {
         assert!(matches!(
-            refused.wait(),
+            leader.reconfigure_once(change).wait(),
             Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { .. }))
         ));
     }

@@ -6,7 +6,7 @@ use std::task::{Context, Waker};
 
 use bytes::Bytes;
 use raft_consensus::ChangeRefusal;
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{MembershipChange, NodeId};
 use raft_server::node::ClientAnswer;
 use raft_server::{AskError, Server, Shortage};
 
@@ -379,7 +379,8 @@ fn a_voter_whose_disk_hangs_does_not_count_for_the_running_majority() {
         let other = (1..=3)
             .map(NodeId::new)
             .find(|id| *id != server.id() && id.number() != hanging);
-        let refusal = server.remove(other.unwrap()).wait().unwrap_err();
+        let removal = MembershipChange::Remove(other.unwrap());
+        let refusal = server.reconfigure_once(removal).wait().unwrap_err();
         matches!(refusal, AskError::ChangeRefused(ChangeRefusal::LagsBehind { server, .. })
             if server.number() == hanging)
         .then_some(())

@@ -193,14 +193,6 @@ fn a_recovery_after_an_alarm_refuses_to_keep_any_other_server() {
     assert_eq!(read(&three.start(alarmed, Begin::Continue)), "new");
 }
 
-/// Takes a snapshot of all that a server has applied.
-fn take_whole_snapshot(server: &Server) {
-    let applied = server.status().unwrap().applied;
-    server.take_snapshot();
-    let has_snapshot = |status: &Status| status.snapshot >= applied;
-    server.watch().wait_for(has_snapshot, PATIENCE).unwrap();
-}
-
 #[test]
 fn a_server_that_has_compacted_its_log_raises_the_alarm_too() {
     let three = Three::new(0);
@@ -213,7 +205,7 @@ fn a_server_that_has_compacted_its_log_raises_the_alarm_too() {
 
         // A leader keeps the entries of a follower that it has heard from within an election timeout.
         std::thread::sleep(three.options(server.id()).election_timeout);
-        take_whole_snapshot(server);
+        server.take_snapshot().wait().unwrap();
     };
     let start = |id| three.start(id, Begin::Continue);
     let [alarmed, _second, _third] = raise_alarm(&three, three.found(), start, "x=new", compact);

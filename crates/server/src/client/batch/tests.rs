@@ -108,7 +108,7 @@ fn calls_share_a_message_until_it_is_taken_full_or_followed_by_another() {
     let mut server = TestServer::new();
 
     drop([server.call(1), server.call(2)]);
-    server.sender.send(MailboxMessage::TakeSnapshot);
+    server.sender.send(MailboxMessage::Shutdown);
     drop(server.call(3));
     assert_eq!(server.take_messages(), [vec![1, 2], vec![], vec![3]]);
 
