@@ -16,7 +16,7 @@ use raft_play_service::serve::join::ClusterInfoResponse;
 use raft_play_service::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
 use raft_play_service::serve::{
     HTTP_PORT, LISTEN_PORT, ServerRunError, check_options_and_load_secrets, demo, join, output,
-    parse_link_address, read_token, recovery, running,
+    parse_link_address, read_server_token, read_token, recovery, running,
 };
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -179,6 +179,10 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
 
     let _log_guard = output::StderrLog::start(args.log)?;
     if args.recover {
+        // The recovery stores the file's name, and the next start would trust it.
+        if let Some(path) = &args.token_file {
+            read_server_token(path, &data_dir)?;
+        }
         let update_options = |stored| {
             let mut stored = apply_command_line(args, stored)?;
             stored.may_be_copy = args.address.is_none();
@@ -201,11 +205,12 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
         writeln!(out, "{member} {failure}, so {} continues without it", stored.id)?;
     }
 
-    // At the first start, a default port may be replaced by a free one. A founder with peers must
-    // keep its link port, because the other founders already know that address.
+    // At the first start, a default port may be replaced by a free one. The link port must stay if other
+    // servers count on it: the other founders know it, or `--address` leads to it.
     let is_founder_with_peers = !stored.has_joined() && !stored.peers.is_empty();
+    let is_link_port_known = is_founder_with_peers || stored.address.is_some();
     let one_time = running::OneTimeOptions {
-        may_change_link_port: !stored.has_run && args.listen.is_none() && !is_founder_with_peers,
+        may_change_link_port: !stored.has_run && args.listen.is_none() && !is_link_port_known,
         may_change_http_port: !stored.has_run && args.http.is_none(),
         restore: args.restore.as_deref(),
         temporary: args.temporary,
@@ -215,16 +220,21 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
 
 /// Returns the secret for requests to `member`. A server that has joined before remembers its token file.
 fn read_secret_for_join(args: &ServeArgs, member: &str) -> Result<Option<String>, CliError> {
-    let mut token_file = args.token_file.clone();
-    if token_file.is_none()
-        && let Some(folder) = args
-            .data_dir
-            .clone()
-            .or_else(|| join::find_stopped_server_folder(member))
-    {
-        token_file = StoredOptions::read(&folder)?.and_then(|stored| stored.token_file);
-    }
-    Ok(token_file.as_deref().map(read_token).transpose()?)
+    let folder = args
+        .data_dir
+        .clone()
+        .or_else(|| join::find_stopped_server_folder(member));
+    let Some(folder) = folder else {
+        return Ok(args.token_file.as_deref().map(read_token).transpose()?);
+    };
+
+    let token_file = match &args.token_file {
+        Some(path) => Some(path.clone()),
+        None => StoredOptions::read(&folder)?.and_then(|stored| stored.token_file),
+    };
+    Ok(token_file
+        .map(|path| read_server_token(&path, &folder))
+        .transpose()?)
 }
 
 /// Sets `should_stop` at the first stop signal. A temporary server also stops on a hang-up, which
@@ -373,9 +383,9 @@ fn join_as_new_server(
 ) -> Result<StoredOptions, CliError> {
     // Check the options first, so that the cluster does not get a member that can never run.
     let draft = apply_command_line(args, cluster.new_server_options())?;
-    let credentials = check_options_and_load_secrets(&draft)?;
+    let credentials = check_options_and_load_secrets(&draft, data_dir)?;
     let token = credentials.token.as_deref();
-    cluster.check_new_server(&draft, &credentials)?;
+    cluster.check_new_server(&draft, &credentials, args.listen.as_deref(), args.http.as_deref())?;
 
     // Only an explicit address needs a check. The default port follows from the new ID.
     if args.listen.is_some() || args.address.is_some() {

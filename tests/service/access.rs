@@ -58,6 +58,61 @@ fn only_the_probes_need_no_token_on_either_port() {
 }
 
 #[test]
+fn a_new_token_must_fit_into_a_header() {
+    let home = tempfile::tempdir().unwrap();
+    let long = "x".repeat(5000);
+    for token in [
+        "0123456789\nabcdefghij\n",
+        "0123456789\r\nabcdefghij",
+        "0123456789abcdefü",
+        "0123456789\0abcdef",
+        &long,
+    ] {
+        fs::write(home.path().join("secret"), token).unwrap();
+        for start in ["--found --id 1", "--join 127.0.0.1:0"] {
+            let options = "--data-dir data --listen 127.0.0.1:0 --http 127.0.0.1:0 --supervised";
+            let refusal = run(&home, &format!("serve {start} {options} --token-file secret"));
+
+            assert!(
+                refusal.error.contains("secret: clients can't send"),
+                "{token:?}: {}",
+                refusal.error
+            );
+            assert_eq!(refusal.code, 2);
+            assert!(!home.path().join("data").exists());
+        }
+    }
+}
+
+/// Release 0.2.0 has accepted any token.
+#[test]
+fn a_server_keeps_an_unusual_token_only_if_it_has_run_with_it() {
+    let (home, secret) = folder_with_secret();
+    let serve = |options: &str| run(&home, &format!("serve --data-dir data --supervised{options}"));
+    assert_eq!(
+        serve(" --found --id 1 --listen 127.0.0.1:0 --http 127.0.0.1:0 --token-file secret").code,
+        0
+    );
+    let write_token = |path: &Path, modified| {
+        let mut file = fs::File::create(path).unwrap();
+        file.write_all("0123456789abcdefü".as_bytes()).unwrap();
+        file.set_modified(modified).unwrap();
+    };
+    let now = std::time::SystemTime::now();
+
+    write_token(Path::new(&secret), now + PATIENCE);
+    assert_eq!(serve("").code, 2);
+
+    write_token(&home.path().join("other"), now - 10 * PATIENCE);
+    assert_eq!(serve(" --token-file other").code, 2);
+    assert_eq!(serve(" --token-file other --recover --accept-data-loss").code, 2);
+
+    write_token(Path::new(&secret), now - 10 * PATIENCE);
+    let restart = serve("");
+    assert!(restart.out.contains("S1 is running"), "{}", restart.error);
+}
+
+#[test]
 fn a_folder_keeps_the_choice_to_open_reads() {
     let (_home, secret) = folder_with_secret();
     let server = Single::with(&["--token-file", &secret, "--private-reads", "false"]).restart();

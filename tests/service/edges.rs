@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::*;
-use crate::common::program::program;
+use crate::common::program::{program, run};
 
 const FREE: [&str; 4] = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
 
@@ -68,9 +68,56 @@ fn a_session_keeps_its_first_answers_while_the_store_fills_and_empties() {
     assert_eq!(first.0, 201);
     server.ask("DELETE /kv/1", &[], "");
     assert_eq!(server.ask("PUT /kv/a", &[], &"x".repeat((1 << 20) - 129)).0, 201);
-    assert_eq!((write("1"), write("2").0), (first, 507));
+    assert_eq!(write("1"), first);
+    let advice = |(status, _, body): Answer| {
+        (
+            status,
+            body.contains("delete keys"),
+            body.contains("use the next serial"),
+        )
+    };
+    assert_eq!(advice(write("2")), (507, true, true));
+
     server.ask("DELETE /kv/a", &[], "");
-    assert_eq!((write("2").0, write("3").0), (507, 201));
+    assert_eq!(advice(write("2")), (507, false, true));
+    assert_eq!(write("3").0, 201);
+}
+
+/// Other servers would dial the program that has the port.
+#[test]
+fn a_taken_default_port_is_not_replaced_if_the_server_announces_an_address() {
+    let home = tempfile::tempdir().unwrap();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = taken.local_addr().unwrap();
+    let id = address.port() - 7100;
+    let line = format!("serve --found --id {id} --data-dir data --http 127.0.0.1:0 --supervised");
+
+    let refusal = run(&home, &format!("{line} --address {address}"));
+    assert!(
+        refusal.error.contains(&format!("can't listen on {address}")),
+        "{}",
+        refusal.out
+    );
+    assert_ne!(refusal.code, 0);
+
+    let elsewhere = run(&home, &line);
+    assert!(elsewhere.out.contains("is running"), "{}", elsewhere.error);
+}
+
+/// A demonstration holds the base port, which no server uses.
+#[test]
+fn a_server_joins_although_the_base_port_is_taken() {
+    let _ports = usual_ports();
+    let _base_port = std::net::TcpListener::bind("127.0.0.1:7100");
+    let (first, home) = (Single::with(&[]), tempfile::tempdir().unwrap());
+
+    let joined = run(
+        &home,
+        &format!("serve --join {} --data-dir data --supervised", first.url),
+    );
+
+    assert!(!joined.error.contains("can't listen"), "{}", joined.error);
+    assert!(joined.out.contains("S2 is running"), "{}", joined.error);
 }
 
 #[test]

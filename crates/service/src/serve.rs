@@ -9,6 +9,7 @@ pub mod output;
 pub mod recovery;
 pub mod running;
 pub mod stored;
+mod token;
 
 use std::net::ToSocketAddrs;
 use std::path::Path;
@@ -17,11 +18,11 @@ use std::time::{Duration, Instant};
 use std::{io, thread};
 
 use raft_consensus::types::Address;
-use raft_play_files::save::text::decode_text;
 use raft_server::{MutualTls, PlainTcp, check_link_address, is_wildcard};
 
 pub use self::error::{AddressError, ServeError, ServerRunError, SetupError};
 use self::stored::StoredOptions;
+pub use self::token::{read_server_token, read_token};
 
 /// Base port for links between servers. The port of S1 is one higher.
 pub const LISTEN_PORT: u16 = 7100;
@@ -31,7 +32,7 @@ pub const HTTP_PORT: u16 = 8100;
 /// Name of the subfolder with Raft's data, inside the server's folder.
 const DATA_FOLDER: &str = "raft";
 
-/// Maximum time to leave the cluster.
+/// Maximum time to leave the cluster. [`raft_server::Client::remove`] retries for this long.
 pub const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Parses a `HOST:PORT` address that other servers will connect to.
@@ -45,18 +46,17 @@ pub fn parse_link_address(text: &str) -> Result<Address, AddressError> {
     Address::new(text).ok_or(AddressError::Characters)
 }
 
-/// Binds an address. If its port is in use and `may_change_port`, binds any free port of the same host.
+/// Binds an address. If that fails and `may_change_port`, binds any free port of the same host.
 ///
-/// Looking for a free port in advance would leave time for another program to take it.
+/// The kind of the error does not matter: a port that Windows reserves gives `PermissionDenied`. Looking for a
+/// free port in advance would leave time for another program to take it.
 fn bind_port_or_another<T>(
     address: &str,
     may_change_port: bool,
     bind: impl Fn(&str) -> io::Result<T>,
 ) -> io::Result<T> {
     match bind(address) {
-        Err(error) if may_change_port && error.kind() == io::ErrorKind::AddrInUse => {
-            bind(&replace_port(address, 0))
-        }
+        Err(_) if may_change_port => bind(&replace_port(address, 0)),
         result => result,
     }
 }
@@ -74,12 +74,18 @@ pub struct Credentials {
 }
 
 /// Checks everything about the options that does not depend on other servers, and loads the credentials
-/// that they name.
-pub fn check_options_and_load_secrets(stored: &StoredOptions) -> Result<Credentials, SetupError> {
+/// that they name. `directory` is the folder of the server.
+pub fn check_options_and_load_secrets(
+    stored: &StoredOptions,
+    directory: &Path,
+) -> Result<Credentials, SetupError> {
     let listen = stored.listen.as_deref().unwrap_or_default();
     let http = stored.http.as_deref().unwrap_or_default();
 
-    let token = stored.token_file.as_deref().map(read_token).transpose()?;
+    let token_file = stored.token_file.as_deref();
+    let token = token_file
+        .map(|path| read_server_token(path, directory))
+        .transpose()?;
     if stored.private_reads == Some(true) && token.is_none() {
         return Err(SetupError::PrivateWithoutToken);
     }
@@ -154,19 +160,6 @@ fn read_tls(folder: &Path) -> Result<MutualTls, SetupError> {
     MutualTls::new(&authority, &certificate, &key).map_err(|error| file_error(folder, error))
 }
 
-/// Reads the cluster's secret from a file, without surrounding white space.
-pub fn read_token(path: &Path) -> Result<String, SetupError> {
-    const SHORTEST_SECRET: usize = 16;
-
-    let bytes = std::fs::read(path).map_err(|error| file_error(path, error))?;
-    let text = decode_text(&bytes).map_err(|error| file_error(path, io::Error::other(error)))?;
-    let token = text.trim();
-    if token.len() < SHORTEST_SECRET {
-        return Err(SetupError::ShortSecret(path.to_owned()));
-    }
-    Ok(token.to_owned())
-}
-
 /// Repeats a request until it succeeds, the time is up, or the program has to stop.
 fn retry_until_timeout<T>(
     timeout: Duration,
@@ -207,5 +200,22 @@ mod tests {
         assert_eq!(other.ip(), taken.ip());
         assert_ne!(other.port(), taken.port());
         assert_eq!(bind(false).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+    }
+
+    #[test]
+    fn reserved_port_is_replaced_like_one_in_use() {
+        let bind = |address: &str| match address {
+            "127.0.0.1:7101" => Err(io::ErrorKind::PermissionDenied.into()),
+            other => Ok(other.to_owned()),
+        };
+
+        assert_eq!(
+            bind_port_or_another("127.0.0.1:7101", true, bind).unwrap(),
+            "127.0.0.1:0"
+        );
+
+        let refusal = bind_port_or_another("127.0.0.1:7101", false, bind).unwrap_err();
+        let text = listen_error("--listen", "127.0.0.1:7101", refusal).to_string();
+        assert!(text.ends_with("another port with --listen"), "{text}");
     }
 }

@@ -7,6 +7,8 @@ use raft_consensus::types::{Address, NodeId};
 use raft_play_files::save::SaveError;
 use raft_server::{BeginError, ServerError};
 
+use super::token::LONGEST_SECRET;
+
 type ErrorCause = Box<dyn std::error::Error + Send + Sync>;
 
 /// Why a server can't start, or has stopped.
@@ -67,6 +69,12 @@ pub enum SetupError {
     File { path: PathBuf, source: io::Error },
     #[error("{}: the secret must have at least 16 characters", .0.display())]
     ShortSecret(PathBuf),
+    #[error(
+        "{}: clients can't send this secret in an HTTP header. Write one line of at most {LONGEST_SECRET} \
+         printable ASCII characters",
+        .0.display()
+    )]
+    UnsendableSecret(PathBuf),
     #[error("{}: other servers would refuse this certificate: {source}. Replace server.pem and server.key", folder.display())]
     Certificate { folder: PathBuf, source: io::Error },
 
@@ -185,10 +193,14 @@ pub enum ServerRunError {
 }
 
 fn port_advice(option: &str, error: &io::Error) -> String {
-    if error.kind() == io::ErrorKind::AddrInUse {
-        format!(". Stop the program that uses it, or choose another port with {option}")
-    } else {
-        String::new()
+    match error.kind() {
+        io::ErrorKind::AddrInUse => {
+            format!(". Stop the program that uses it, or choose another port with {option}")
+        }
+        io::ErrorKind::PermissionDenied => {
+            format!(". The system reserves it, so choose another port with {option}")
+        }
+        _ => String::new(),
     }
 }
 

@@ -284,10 +284,14 @@ impl ClusterInfoResponse {
 
     /// Checks if a new server with these options can work. The cluster must not get a member that
     /// never runs, because nothing would remove it.
+    ///
+    /// `listen` and `http` are the addresses that the user has chosen.
     pub fn check_new_server(
         &self,
         draft: &StoredOptions,
         credentials: &Credentials,
+        listen: Option<&str>,
+        http: Option<&str>,
     ) -> Result<(), ServeError> {
         if self.has_private_reads && draft.private_reads == Some(false) {
             return Err(SetupError::ClusterIsPrivate.into());
@@ -307,8 +311,8 @@ impl ClusterInfoResponse {
             return Err(SetupError::ClusterIsLoopbackOnly(own_address.to_owned()).into());
         }
 
-        // Both ports must be free.
-        for (option, address) in [("--listen", &draft.listen), ("--http", &draft.http)] {
+        // A chosen port must be free. A default one depends on the new ID, and can be replaced.
+        for (option, address) in [("--listen", listen), ("--http", http)] {
             if let Some(address) = address {
                 TcpListener::bind(address).map_err(|error| listen_error(option, address, error))?;
             }

@@ -19,9 +19,8 @@ use tokio::sync::{mpsc, watch};
 use super::leaderless::advise_leaderless_server;
 use super::stored::{MemberOrigin, StoredOptions};
 use super::{
-    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, bind_port_or_another,
+    Credentials, DATA_FOLDER, HTTP_PORT, ServeError, ServerRunError, bind_port_or_another,
     check_options_and_load_secrets, folder, is_loopback, join, listen_error, recovery, replace_port,
-    retry_until_timeout,
 };
 use crate::http_server;
 use crate::service::{Metrics, Service, ServiceOptions, ServicePolicy, Store};
@@ -39,7 +38,7 @@ pub struct OneTimeOptions<'a> {
     pub restore: Option<&'a Path>,
     /// True if the server leaves the cluster and deletes its files when it stops.
     pub temporary: bool,
-    /// True if the server takes another port for its links when the stored one is in use.
+    /// True if the server takes another port for its links when it can't use the stored one.
     pub may_change_link_port: bool,
     /// The same for HTTP.
     pub may_change_http_port: bool,
@@ -53,7 +52,7 @@ pub fn run(
     must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
-    let Credentials { token, tls } = check_options_and_load_secrets(stored)?;
+    let Credentials { token, tls } = check_options_and_load_secrets(stored, directory)?;
     let listen = stored.listen.clone().unwrap_or_default();
     let cannot_listen = |error| listen_error("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();
@@ -257,12 +256,10 @@ fn wait_and_warn_if_leaderless(
 
 /// Removes a running server from its cluster, so that the others do not need it any more.
 fn leave_cluster(server: &Server) -> Result<(), String> {
-    let mut remove = || match server.remove(server.id()).wait() {
-        // An earlier attempt can have succeeded without an answer.
+    match server.remove(server.id()).wait() {
         Ok(_) | Err(AskError::NotAMember) => Ok(()),
         Err(error) => Err(error.to_string()),
-    };
-    retry_until_timeout(LEAVE_TIMEOUT, &AtomicBool::new(false), &mut remove)
+    }
 }
 
 /// Says what the user can do next. A temporary server has no `directory` to start from again.

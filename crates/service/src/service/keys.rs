@@ -362,18 +362,29 @@ fn is_disk_short(state: &HandlerState) -> bool {
     state.server.health().shortage == Some(Shortage::Disk)
 }
 
-fn no_space_error(state: &HandlerState) -> RequestError {
+/// Says why there is no room for a write, and how to make some.
+fn explain_missing_space(state: &HandlerState) -> String {
     if is_disk_short(state) {
-        let reason = format!(
-            "at {}, {}; if that lasts, enlarge it or delete keys",
-            state.server.id(),
+        let id = state.server.id();
+        return format!(
+            "at {id}, {}; if that lasts, enlarge it or delete keys",
             Shortage::Disk
         );
-        return RequestError::new(StatusCode::INSUFFICIENT_STORAGE, reason);
     }
 
     let limit_mib = state.store_mib_max;
-    let reason = format!("the store is limited to {limit_mib} MiB; delete keys, or raise --store-limit");
+    format!("the store is limited to {limit_mib} MiB; delete keys, or raise --store-limit")
+}
+
+/// Returns the error for a write whose session has stored the answer to [`NO_ROOM`]. `has_space` is true if the
+/// write would fit by now.
+fn no_space_in_session_error(state: &HandlerState, has_space: bool) -> RequestError {
+    let cause = if has_space {
+        "there was no room for this write when it first arrived".to_owned()
+    } else {
+        explain_missing_space(state)
+    };
+    let reason = format!("{cause}. The session repeats this answer, so use the next serial to try again");
     RequestError::new(StatusCode::INSUFFICIENT_STORAGE, reason)
 }
 
@@ -400,7 +411,10 @@ async fn handle_put_or_delete(
     };
     // In a session, this can be the retry of a write that succeeded. So it is proposed anyway, as `NO_ROOM`.
     if !has_space && session.is_none() {
-        return Err(no_space_error(state));
+        return Err(RequestError::new(
+            StatusCode::INSUFFICIENT_STORAGE,
+            explain_missing_space(state),
+        ));
     }
 
     // Translate `If-Match` and `If-None-Match` into a condition that the store checks atomically.
@@ -442,22 +456,25 @@ async fn handle_put_or_delete(
     }
     let done = done?;
 
+    // This is the answer to `NO_ROOM`, from this attempt or an earlier one.
+    if session.is_some() && matches!(Outcome::decode(&done.answer), Outcome::Malformed) {
+        return Err(no_space_in_session_error(state, has_space));
+    }
+
     // Get the mapping again. If the store was empty, a server of release 0.1.6 can have chosen a base for
     // the ETags just before this write (see `tags`).
     let etags = state
         .etag_mapping(ReadConsistencyLevel::Linearizable)
         .await
         .unwrap_or(etags);
-    build_put_or_delete_response(state, &done.answer, etags, is_write, session.is_some())
+    build_put_or_delete_response(&done.answer, etags, is_write)
 }
 
 /// Converts the store's answer to a write or a deletion into the HTTP response.
 fn build_put_or_delete_response(
-    state: &HandlerState,
     answer: &[u8],
     etags: EtagMapping,
     is_write: bool,
-    is_in_session: bool,
 ) -> Result<Response, RequestError> {
     let written_index = if is_write {
         Outcome::decode_index(answer)
@@ -477,8 +494,6 @@ fn build_put_or_delete_response(
         // The deletion of a key without a value.
         Outcome::Changed { .. } => Err(RequestError::new(StatusCode::NOT_FOUND, "the key has no value")),
         Outcome::Refused(written) => Err(precondition_failed(written)),
-        // This is the answer to `NO_ROOM`, from this attempt or an earlier one.
-        Outcome::Malformed if is_in_session => Err(no_space_error(state)),
         Outcome::Malformed => {
             let reason = "the servers of this cluster have different versions";
             Err(RequestError::new(StatusCode::INTERNAL_SERVER_ERROR, reason))

@@ -1,4 +1,6 @@
 //! Requests that show or change the members and the leader.
+//!
+//! Like a write, a change is proposed only once. After a temporary error, its HTTP client gets 503 and retries.
 
 use std::sync::Arc;
 
@@ -70,7 +72,10 @@ pub(super) async fn add_member(
 
     // The first proposal adds the learner, but only the answer to a repeated one contains its ID.
     loop {
-        let changed = state.server.add_learner(token).await?;
+        let changed = state
+            .server
+            .reconfigure_once(MembershipChange::Join(token))
+            .await?;
         if let Changed::JoinedBefore(id) = changed {
             let peer = json!({"id": state.server.id().number(), "address": state.address.text()});
             return Ok(Json(json!({
@@ -99,7 +104,7 @@ async fn remove_or_demote(
     is_forced: bool,
 ) -> Result<StatusCode, RequestError> {
     // Try the safe change first. Only these two refusals can be overridden.
-    let changed = state.server.reconfigure(change(id)).await;
+    let changed = state.server.reconfigure_once(change(id)).await;
     let (server, problem) = match changed {
         Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { server, .. })) => {
             (server, "does not answer")
@@ -129,7 +134,7 @@ async fn remove_or_demote(
     }
     state
         .server
-        .reconfigure(MembershipChange::ForceReplace { voters, learners })
+        .reconfigure_once(MembershipChange::ForceReplace { voters, learners })
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -147,12 +152,12 @@ pub(super) async fn promote_member(
     Query(options): Query<MemberChangeOptions>,
 ) -> Result<StatusCode, RequestError> {
     let id = NodeId::new(id);
-    let ticket = if options.force {
-        state.server.force_promote(id)
+    let change = if options.force {
+        MembershipChange::ForcePromote(id)
     } else {
-        state.server.promote(id)
+        MembershipChange::Promote(id)
     };
-    ticket.await?;
+    state.server.reconfigure_once(change).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
