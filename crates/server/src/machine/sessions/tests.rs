@@ -484,7 +484,7 @@ proptest! {
                         prop_assert!(opened.contains(session) && ended.insert(*session), "the session was not open");
                     }
                 }
-                Execution::Nothing | Execution::Executed(_) | Execution::Repeated(_) | Execution::Refused(_) => {}
+                Execution::Nothing | Execution::Executed(_) | Execution::Repeated(_) | Execution::Refused(_) | Execution::AnswerLost => {}
             }
             let Payload::SessionCommand(guarded) = payload else { continue };
             let key = (guarded.session, guarded.serial);
@@ -498,7 +498,7 @@ proptest! {
                     ended.extend(Some(guarded.session).filter(|session| opened.contains(session)));
                 }
                 Execution::Refused(SessionRefusal::Acknowledged | SessionRefusal::WindowFull) => {}
-                Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) => {
+                Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) | Execution::AnswerLost => {
                     prop_assert!(false, "a session command must be executed or refused");
                 }
             }
