@@ -65,7 +65,7 @@ fn a_new_token_must_fit_into_a_header() {
         "0123456789\nabcdefghij\n",
         "0123456789\r\nabcdefghij",
         "0123456789abcdefü",
-        "0123456789\0abcdef",
+        "0123456789\tabcdef",
         &long,
     ] {
         fs::write(home.path().join("secret"), token).unwrap();
