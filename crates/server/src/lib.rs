@@ -84,6 +84,7 @@ pub use client::call::Call;
 pub use client::error::AskError;
 pub use client::handle::Handle;
 pub use client::session_client::SessionClient;
+pub use client::snapshot_ticket::{SnapshotTicket, TakeSnapshotError};
 pub use client::streams::Stream;
 pub use client::ticket::{Changed, Done, ReadDone, Ticket};
 pub use client::typed::TypedError;
