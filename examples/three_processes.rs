@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use raft_play::{Machine, TcpCluster, Typed};
 
-#[derive(Debug, Default, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 struct Sum(i64);
 
 impl Machine for Sum {

@@ -526,7 +526,7 @@ fn print_state_machine_checks(counts: StateMachineCheckCounts, out: &mut impl Wr
     }
     writeln!(
         out,
-        "not checked: fields that serde skips or `contents` leaves out, unless they change an answer \
+        "not checked: fields in a `Cache`, or that `contents` leaves out, unless they change an answer \
          or another field"
     )?;
 

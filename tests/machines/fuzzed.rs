@@ -14,7 +14,7 @@ fn first_failure<M: Workload>() -> Option<String> {
 }
 
 /// Answers with a map and a set. If `LISTS`, it also lists them, which is a mistake.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Tally<const LISTS: bool>(HashMap<u8, u64>);
 
 impl<const LISTS: bool> Machine for Tally<LISTS> {
@@ -46,7 +46,7 @@ fn a_seed_repeats_its_run_although_the_state_has_a_hash_map() {
     assert_eq!(hash(), hash());
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Unreachable;
 
 impl Machine for Unreachable {

@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use raft_play::machine::{EncodingError, Machine, StateMachine, Typed};
+use raft_play::machine::{Cache, EncodingError, Machine, StateMachine, Typed};
 use raft_play::server::{Cluster, Server, SessionClient};
 use raft_play_system::shell::Shell;
 use serde::{Deserialize, Serialize};
@@ -26,21 +26,23 @@ fn has(mistake: &str) -> bool {
 }
 
 /// Gives tickets to guests. Its maps and sets have no fixed order, which is no mistake.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Desk {
     tickets: HashMap<String, u64>,
     served: HashSet<String>,
     #[serde(default, skip_serializing_if = "is_lacking")]
-    last: u64,
+    last: Cache<u64>,
     #[serde(skip)]
-    cache: u64,
+    cache: Cache<u64>,
+    #[serde(skip)]
+    forgotten: u64,
 }
 
 fn is_lacking<T>(_: &T) -> bool {
     has("field")
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(PartialEq, Serialize, Deserialize)]
 enum Request {
     Come(String),
     Serve,
@@ -56,7 +58,8 @@ impl Machine for Desk {
         static SHARED: AtomicU64 = AtomicU64::new(1);
         static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-        self.cache += 1;
+        *self.cache += 1;
+        self.forgotten += u64::from(has("forgotten"));
         let Request::Come(name) = request else {
             assert!(!has("panic") || !self.tickets.is_empty(), "nobody waits");
             while has("loop") && self.tickets.len() > 1 {
@@ -71,14 +74,14 @@ impl Machine for Desk {
             return self.tickets.remove(&name);
         };
 
-        self.last += 1;
+        *self.last += 1;
         let ticket = match () {
             () if has("clock") => START.elapsed().as_nanos().try_into().unwrap(),
             () if has("random") => fastrand::u64(..),
-            () if has("coin") => self.last + fastrand::u64(..2),
+            () if has("coin") => *self.last + fastrand::u64(..2),
             () if has("static") => SHARED.fetch_add(1, Ordering::Relaxed),
-            () if has("cache") => self.cache,
-            () => self.last,
+            () if has("cache") => *self.cache,
+            () => *self.last,
         };
         if !has("invariant") {
             self.served.remove(&name);
@@ -197,6 +200,18 @@ fn fuzz_names_each_mistake_and_opens_it_on_the_screen() {
 #[test]
 fn fuzz_names_a_field_that_the_snapshot_lacks_and_opens_it_on_the_screen() {
     assert_found_and_shown(&[("field", "The snapshot lacks a field", 2)]);
+}
+
+#[test]
+fn fuzz_names_a_cache_that_would_block_snapshots() {
+    let folder = tempfile::tempdir().unwrap();
+    let ran = desk(&folder, "forgotten", "fuzz --threads 1 --seeds 1..1");
+    assert_eq!(ran.code, 1, "{}", ran.error);
+    assert!(
+        ran.out.contains("field `forgotten`") && ran.out.contains("`Cache`"),
+        "{}",
+        ran.out
+    );
 }
 
 /// Each case has a mistake, a part of its report, and the maximum number of commands after shrinking.
@@ -327,7 +342,7 @@ fn fuzz_accepts_maps_sets_and_a_cache() {
         "commands reached `apply`",
         "snapshots",
         "not checked: restarts",
-        "fields that serde skips",
+        "fields in a `Cache`",
     ] {
         assert!(ran.out.contains(checked), "{}", ran.out);
     }

@@ -20,20 +20,20 @@ mod queues {
     use raft_play::machine::Machine;
     use serde::{Deserialize, Serialize};
 
-    #[derive(Debug, Default, Serialize, Deserialize)]
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
     pub struct Queues {
         ready: HashMap<String, VecDeque<Job>>,
         taken: HashMap<u64, (String, Job)>,
         receipts: u64,
     }
 
-    #[derive(Debug, Clone, Serialize, Deserialize)]
+    #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
     pub struct Job {
         body: Vec<u8>,
         tries: u32,
     }
 
-    #[derive(Debug, Serialize, Deserialize)]
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
     pub enum Request {
         Push { queue: String, body: Vec<u8> },
         Take { queue: String },
@@ -42,7 +42,7 @@ mod queues {
         ReturnAll,
     }
 
-    #[derive(Debug, Serialize, Deserialize)]
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
     pub enum Reply {
         Done,
         Job(u64, Job),

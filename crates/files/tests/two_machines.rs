@@ -11,7 +11,7 @@ use raft_server::machine::{Machine, Typed};
 use raft_simulator::playground::{HostKind, MachineVtable, World};
 use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Sum(u64);
 
 impl Machine for Sum {

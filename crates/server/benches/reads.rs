@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use divan::Bencher;
 use raft_server::{Cluster, Machine, Typed};
 
-#[derive(Debug, Default, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 struct Squares(BTreeMap<u64, u64>);
 
 impl Machine for Squares {

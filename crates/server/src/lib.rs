@@ -3,7 +3,7 @@
 //! ```
 //! use raft_server::{Cluster, Machine, Typed};
 //!
-//! #[derive(Debug, Default, serde::Serialize, serde::Deserialize)]
+//! #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 //! struct Party {
 //!     guests: Vec<String>,
 //! }
@@ -94,7 +94,7 @@ pub use engine::mailbox::{LinkId, Mailbox, StreamAnswer};
 pub use identity::begin::{Begin, BeginError, Origin};
 pub use identity::recovery::Recovery;
 #[doc(inline)]
-pub use machine::{Context, Machine, Typed};
+pub use machine::{Cache, Context, Machine, Typed};
 pub use network::links::LinkError;
 #[cfg(feature = "tls")]
 pub use network::tcp::{MutualTls, TlsStream};

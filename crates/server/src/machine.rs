@@ -24,7 +24,7 @@ pub use self::sessions::{Execution, SerialCheck, Session, SessionTable, Sessions
 pub use self::snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, Snapshots, read_all};
 #[doc(hidden)]
 pub use self::typed::parts::{CompoundValuePart, CompoundValueText, without_field_names};
-pub use self::typed::{Context, EncodingError, Machine, Typed};
+pub use self::typed::{Cache, Context, EncodingError, Machine, Typed};
 
 use std::any::Any;
 use std::error::Error;

@@ -2,11 +2,14 @@
 
 mod attributes;
 mod batches;
+mod caches;
 mod changes;
 mod copies;
 mod encoding;
+mod equality;
 mod failures;
 mod handle;
+mod new_fields;
 mod order;
 mod ordinary;
 mod shapes;
@@ -21,13 +24,12 @@ use std::time::Duration;
 use raft_consensus::types::LogIndex;
 use raft_server::machine::{EncodingError, KeyValue, Machine, StateMachine, Typed};
 use raft_server::{Cluster, Handle, Server, SessionClient};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::common::steady;
 
 /// Adds up commands of one version.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(bound = "")]
 struct Sum<C> {
     total: u64,
@@ -35,7 +37,7 @@ struct Sum<C> {
     version: std::marker::PhantomData<C>,
 }
 
-trait Version: std::fmt::Debug + Default + Serialize + DeserializeOwned + Send + 'static {
+trait Version: encoding::Value + Default {
     fn amount(self) -> u64;
 }
 
@@ -49,19 +51,19 @@ impl<C: Version> Machine for Sum<C> {
     }
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Old {
     add: u64,
 }
 
 /// It can't read the commands of [`Old`].
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Careless {
     add: u64,
     tip: u64,
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Careful {
     add: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -6,12 +6,12 @@ use std::time::Duration;
 use raft_server::{Context, Machine};
 use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Locks {
     pub leases: BTreeMap<String, Lease>,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Lease {
     owner: String,
     /// Each later owner has a higher token. So a resource can refuse an owner whose lease has ended.
@@ -19,7 +19,7 @@ pub struct Lease {
     until: Duration,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(PartialEq, Serialize, Deserialize)]
 pub enum Command {
     /// Takes a free lock, or extends the owner's lease.
     Acquire {

@@ -16,19 +16,19 @@ use crate::common::stored::{stored, unpacked};
 const ADDRESSES: [&str; 3] = ["127.0.0.1:21901", "127.0.0.1:21902", "127.0.0.1:21903"];
 
 /// The state machine of `tests/released/a705a8cf/programs/handle.rs`, whose items are private.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Holds {
     open: BTreeMap<String, Hold>,
     expired: Vec<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Hold {
     token: u64,
     until: Duration,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(PartialEq, Serialize, Deserialize)]
 enum Command {
     Hold { name: String, seconds: u64 },
 }

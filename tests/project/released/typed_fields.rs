@@ -1,18 +1,19 @@
 //! A log and a snapshot with values that `Typed` no longer accepts. They must be read as before.
 //!
-//! `d5ecd635/programs/typed_fields.rs` wrote the sample. Its items are private, so this file repeats them.
+//! `d5ecd635/programs/typed_fields.rs` wrote the sample. Its items are private, so this file repeats them,
+//! with the upgrade steps of the changelog.
 
 #![expect(clippy::disallowed_types, reason = "the sample has hash tables")]
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use raft_server::{Cluster, Machine, Typed};
+use raft_server::{Cache, Cluster, Machine, Typed};
 use serde::{Deserialize, Serialize};
 
 use crate::common::stored::{stored, unpacked};
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Shop {
     shelves: HashMap<String, Shelf>,
     buyers: HashSet<String>,
@@ -20,12 +21,12 @@ struct Shop {
     #[serde(default)]
     bills: Vec<String>,
     #[serde(skip)]
-    cached_commands: u64,
+    cached_commands: Cache<u64>,
     #[serde(skip_deserializing)]
-    commands_since_start: u64,
+    commands_since_start: Cache<u64>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Shelf {
     counts: HashMap<u32, u64>,
     labels: HashSet<String>,
@@ -37,7 +38,7 @@ struct Shelf {
     shown: u64,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(PartialEq, Serialize, Deserialize)]
 enum Command {
     Stock(String, Shelf),
     Buyers(HashSet<String>),
@@ -46,7 +47,7 @@ enum Command {
     Bill(Bill),
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind")]
 enum Bill {
     Cash {
@@ -65,8 +66,8 @@ impl Machine for Shop {
     type Answer = ();
 
     fn apply(&mut self, command: Command) {
-        self.cached_commands += 1;
-        self.commands_since_start += 1;
+        *self.cached_commands += 1;
+        *self.commands_since_start += 1;
         match command {
             Command::Stock(name, stock) => drop(self.shelves.insert(name, stock)),
             Command::Buyers(names) => self.buyers.extend(names),
@@ -98,8 +99,8 @@ fn summary(shop: &Shop) -> String {
         sorted(shop.buyers.iter().cloned()),
         shop.queue.join(" "),
         shop.bills.join(", "),
-        shop.cached_commands,
-        shop.commands_since_start,
+        *shop.cached_commands,
+        *shop.commands_since_start,
     )
 }
 

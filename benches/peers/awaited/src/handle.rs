@@ -12,7 +12,7 @@ struct Digest {
 }
 
 /// Has the 16 bytes of the other drivers' commands.
-#[derive(Serialize, Deserialize)]
+#[derive(PartialEq, Serialize, Deserialize)]
 enum Command {
     Add { key: u64, value: u64 },
 }

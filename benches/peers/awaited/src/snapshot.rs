@@ -1,13 +1,15 @@
 //! Measures how long the snapshot of a large `Machine` delays writes, and how much memory it takes.
 //!
-//! With `--copy yes`, the state machine gives the snapshot a copy of its state.
+//! With `--shared yes`, the clone for the snapshot shares the shards of the state.
 
 use std::collections::HashMap;
+use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use peers_common::Args;
 use raft_server::{Cluster, Machine, Server, Typed};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 /// An account takes 100 bytes in a snapshot.
@@ -15,19 +17,37 @@ const ACCOUNTS_PER_MB: u64 = 10_000;
 
 const SHARDS: u64 = 1024;
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Bank<const HAS_COPY: bool> {
-    shards: HashMap<u64, Arc<HashMap<String, Account>>>,
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Bank<S> {
+    shards: HashMap<u64, S>,
     accounts: u64,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Account {
     owner: String,
     balance: u64,
 }
 
-impl<const HAS_COPY: bool> Machine for Bank<HAS_COPY> {
+type Accounts = HashMap<String, Account>;
+
+trait Shard: Clone + Debug + Default + PartialEq + Serialize + DeserializeOwned + Send + 'static {
+    fn accounts_mut(&mut self) -> &mut Accounts;
+}
+
+impl Shard for Accounts {
+    fn accounts_mut(&mut self) -> &mut Accounts {
+        self
+    }
+}
+
+impl Shard for Arc<Accounts> {
+    fn accounts_mut(&mut self) -> &mut Accounts {
+        Arc::make_mut(self)
+    }
+}
+
+impl<S: Shard> Machine for Bank<S> {
     /// The number of new accounts.
     type Command = u64;
     type Answer = ();
@@ -37,13 +57,9 @@ impl<const HAS_COPY: bool> Machine for Bank<HAS_COPY> {
             let number = self.accounts;
             self.accounts += 1;
             let owner = format!("{number:060}");
-            let shard = Arc::make_mut(self.shards.entry(number % SHARDS).or_default());
+            let shard = self.shards.entry(number % SHARDS).or_default().accounts_mut();
             shard.insert(format!("{number:016}"), Account { owner, balance: 0 });
         }
-    }
-
-    fn copy_for_snapshot(&self) -> Option<Self> {
-        HAS_COPY.then(|| self.clone())
     }
 }
 
@@ -56,10 +72,10 @@ fn peak_memory_mb() -> u64 {
 
 fn main() {
     let args = Args::parse();
-    if args.opt_bool("copy", false) {
-        measure_snapshot::<Bank<true>>(&args);
+    if args.opt_bool("shared", false) {
+        measure_snapshot::<Bank<Arc<Accounts>>>(&args);
     } else {
-        measure_snapshot::<Bank<false>>(&args);
+        measure_snapshot::<Bank<Accounts>>(&args);
     }
 }
 

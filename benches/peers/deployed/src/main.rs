@@ -29,7 +29,7 @@ const WARM_UP: Duration = Duration::from_millis(500);
 /// The longest wait for a leader, and for the followers at the end.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Command {
     Put {
         key: String,
@@ -52,7 +52,7 @@ enum Command {
 }
 
 /// The state machine of both sides.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Store {
     values: HashMap<String, serde_bytes::ByteBuf>,
     revision: u64,

@@ -106,7 +106,7 @@ fn a_server_with_an_alarm_answers_only_local_reads() {
     assert_eq!(client.read("x").unwrap().answer, "old");
 }
 
-#[derive(Debug, Default, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 struct Sum(u64);
 
 impl Machine for Sum {

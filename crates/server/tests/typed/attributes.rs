@@ -10,7 +10,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use raft_consensus::types::LogIndex;
 use raft_server::machine::{Machine, StateMachine, Typed};
-use raft_server::{Begin, Server};
+use raft_server::{Begin, Cache, Server};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::encoding::{Cell, Value, round_trip, snapshot_of};
@@ -115,7 +115,7 @@ samples! {
 }
 
 /// Answers each command with that command and its own state, as `Debug` prints them.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 struct Printer<V>(Option<V>);
 
@@ -144,6 +144,15 @@ fn read_stored<V: Value>(text: &str) -> Result<[String; 2], String> {
     Ok(Typed::<Printer<V>>::decode(&answer).unwrap())
 }
 
+/// Inside `flatten`, serde reports neither that it leaves out a field nor that it ignores one. Only 0.1.10 and
+/// earlier releases have stored such a value.
+fn looks_like_a_new_field(sample: &Sample) -> bool {
+    matches!(
+        sample,
+        Sample::UnreadOptional(Place::Flat(_)) | Sample::OneWayOptional(Place::Flat(_))
+    )
+}
+
 fn check_samples(samples: &Vec<Sample>) {
     let text = ron::to_string(samples).unwrap();
     let copy: Option<Vec<Sample>> = ron::from_str(&text).ok();
@@ -162,7 +171,9 @@ fn check_samples(samples: &Vec<Sample>) {
     }
 
     // No release has stored a text that RON can't read.
-    if let Some(copy) = copy {
+    if let Some(copy) = copy
+        && !samples.iter().any(looks_like_a_new_field)
+    {
         let stored = read_stored::<Vec<Sample>>(&text).expect(&text);
         assert_eq!(stored, [&copy; 2].map(|copy| format!("{copy:?}")));
     }
@@ -222,14 +233,14 @@ fn a_refusal_names_the_repair() {
             id: 1,
             seats: seats(),
         },
-        "#[serde(skip)]",
+        "`Cache`",
     );
     assert_advises(
         &UnreadOptional {
             id: 1,
             seats: seats(),
         },
-        "#[serde(skip)]",
+        "`Cache`",
     );
     assert_advises(
         &OneWayDefault {
@@ -346,15 +357,18 @@ fn the_advised_repair_of_an_untagged_enum_keeps_its_stored_variant() {
 }
 
 #[test]
-fn a_skipped_field_is_a_cache() {
+fn a_skipped_cache_is_accepted_in_all_places() {
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
     struct Cached {
         id: u8,
         #[serde(skip)]
-        cache: u8,
+        cache: Cache<u8>,
     }
 
-    for place in all_places(&Cached { id: 1, cache: 5 }) {
+    for place in all_places(&Cached {
+        id: 1,
+        cache: Cache(5),
+    }) {
         let command = Typed::<Cell<Place<Cached>>>::encode(&place).unwrap();
         assert_eq!(Typed::<Cell<Place<Cached>>>::substitute_for(&command), None);
     }
@@ -363,13 +377,13 @@ fn a_skipped_field_is_a_cache() {
 /// Defines a state that has a user's name and a cache, with the given attributes.
 macro_rules! profile {
     ($name:ident, name($($name_attribute:tt)*), cache($($cache_attribute:tt)*)) => {
-        #[derive(Debug, Default, Serialize, Deserialize)]
+        #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
         #[serde(rename_all(serialize = "camelCase"))]
         struct $name {
             #[serde($($name_attribute)*)]
             user_name: Option<String>,
             #[serde($($cache_attribute)*)]
-            cache: Option<usize>,
+            cache: Cache<Option<usize>>,
         }
 
         impl Machine for $name {
@@ -377,7 +391,7 @@ macro_rules! profile {
             type Answer = ();
 
             fn apply(&mut self, name: String) {
-                self.cache = Some(name.len());
+                *self.cache = Some(name.len());
                 self.user_name = Some(name);
             }
         }
@@ -407,7 +421,7 @@ fn a_refused_state_keeps_its_log_until_its_type_is_repaired() {
     let has_ended = |status: &raft_server::Status| status.snapshot.number() > 0 || failure().is_some();
     server.watch().wait_for(has_ended, PATIENCE).unwrap();
     let failure = failure().expect("the snapshot is refused");
-    for part in ["Lossy`", "`userName`", "alias", "skip_serializing"] {
+    for part in ["Lossy`", "`userName`", "alias"] {
         assert!(failure.contains(part), "{failure}");
     }
     cluster.shutdown();

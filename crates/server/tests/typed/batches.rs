@@ -21,7 +21,7 @@ use crate::common::steady;
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Records its commands in their order. The answer is the number of earlier ones.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Ledger(Vec<u64>);
 
 impl Machine for Ledger {
@@ -95,7 +95,7 @@ fn read_at_any_server_sees_a_whole_acknowledged_batch() {
 }
 
 /// Takes no snapshots, so its log only grows.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 struct Unsaved;
 
 impl Serialize for Unsaved {

@@ -1,4 +1,4 @@
-//! Snapshots of a state machine that has a cheap copy.
+//! Another thread encodes a clone of the state.
 
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -9,38 +9,31 @@ use raft_server::machine::StateMachine;
 use raft_server::{Machine, Typed};
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::encoding::snapshot_of;
+use super::encoding::{Value, snapshot_of};
 use super::handle_of;
 use crate::common::steady;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Copied<V> {
     numbers: Arc<Vec<u8>>,
     other: V,
 }
 
-impl<V> Machine for Copied<V>
-where
-    V: Clone + std::fmt::Debug + Default + Serialize + serde::de::DeserializeOwned + Send + 'static,
-{
+impl<V: Value + Default> Machine for Copied<V> {
     type Command = u8;
     type Answer = ();
 
     fn apply(&mut self, number: u8) {
         Arc::make_mut(&mut self.numbers).push(number);
     }
-
-    fn copy_for_snapshot(&self) -> Option<Self> {
-        Some(self.clone())
-    }
 }
 
 /// Each serialization of a [`Gate`] takes two messages: one when it begins, and one before it ends.
 static GATE: LazyLock<(Sender<()>, Receiver<()>)> = LazyLock::new(|| bounded(0));
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 struct Gate;
 
 impl Serialize for Gate {
@@ -94,7 +87,7 @@ fn each_reader_of_a_snapshot_gets_all_of_it() {
 
 #[test]
 fn copy_that_cannot_be_restored_gets_no_snapshot() {
-    #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
     struct Forgetful {
         #[serde(skip_serializing_if = "Vec::is_empty")]
         list: Vec<u8>,

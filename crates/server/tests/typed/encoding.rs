@@ -20,7 +20,7 @@ pub(super) trait Value:
 impl<V: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static> Value for V {}
 
 /// Has the same type as its command, its answer and its state.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(super) struct Cell<V>(Option<V>);
 
@@ -194,7 +194,7 @@ fn a_type_may_ignore_fields_that_it_writes_itself() {
 }
 
 /// Its snapshot lacks a field that a restore needs.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Forgetful {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     list: Vec<u8>,
@@ -302,7 +302,7 @@ enum Twins {
     Withdrawal { amount: u8 },
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Withdrawing;
 
 impl Machine for Withdrawing {

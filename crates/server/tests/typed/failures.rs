@@ -17,7 +17,7 @@ static PASSES: AtomicU64 = AtomicU64::new(0);
 static IS_READING: AtomicBool = AtomicBool::new(false);
 
 /// Takes long to read, and comes back as another number.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 struct Slow(u64);
 
 impl Serialize for Slow {
@@ -69,7 +69,7 @@ fn commands_go_on_while_a_snapshot_is_verified_and_a_wrong_one_is_not_stored() {
 }
 
 /// Counts a division before it makes it.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Divisions(u64);
 
 impl Machine for Divisions {

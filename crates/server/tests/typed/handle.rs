@@ -23,11 +23,11 @@ use crate::common::steady::{self, Network};
 const MOMENT: Duration = Duration::from_millis(50);
 
 /// Counts its commands. Its cell can't be shared between threads.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Counter {
     pub(super) count: u64,
     #[serde(serialize_with = "count_copy")]
-    copies: Cell<u64>,
+    copies: raft_server::Cache<Cell<u64>>,
 }
 
 fn count_copy<S: Serializer>(copies: &Cell<u64>, serializer: S) -> Result<S::Ok, S::Error> {

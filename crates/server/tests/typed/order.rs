@@ -95,7 +95,7 @@ proptest! {
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Hotel {
     rooms: Box<[HashSet<String>]>,
 }
@@ -215,10 +215,10 @@ fn a_map_that_would_come_back_in_another_order_is_refused() {
         Ok(BTreeMap::deserialize(deserializer)?.into_iter().collect())
     }
 
-    let places = vec![(2, 0), (1, 0)];
-    let refusal = round_trip(&Ranking { places }).unwrap_err();
-    assert!(
-        refusal.contains("another order, in the field `places`"),
-        "{refusal}"
-    );
+    let ranking = Ranking {
+        places: vec![(2, 0), (1, 0)],
+    };
+    let refusal = round_trip(&ranking).unwrap_err();
+    assert!(refusal.contains("another order"), "{refusal}");
+    super::equality::assert_state_is_refused(&ranking, "places");
 }

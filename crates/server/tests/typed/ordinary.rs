@@ -175,8 +175,7 @@ fn refuses_another_variant_with_the_same_text_and_names_its_field() {
     }
 
     let amount = Untagged::Wide(5);
-    assert_refused(
-        &Payment { id: 1, amount },
-        "another variant, in the field `amount`",
-    );
+    let payment = Payment { id: 1, amount };
+    assert_refused(&payment, "another variant");
+    super::equality::assert_state_is_refused(&payment, "amount");
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::handle_of;
 use crate::common::steady;
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Clock {
     now: Duration,
 }
@@ -106,7 +106,7 @@ fn the_time_runs_while_the_leader_changes_often() {
 #[test]
 #[should_panic(expected = "needs `const USES_TIME")]
 fn a_machine_that_waits_for_the_time_must_ask_for_it() {
-    #[derive(Debug, Default, Serialize, Deserialize)]
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
     struct Ticks(u64);
 
     impl Machine for Ticks {

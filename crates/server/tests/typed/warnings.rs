@@ -46,17 +46,17 @@ fn take_snapshots_until(server: &Server, is_done: impl Fn() -> bool) {
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct UserId(u64);
 
 /// RON can't read a newtype inside `tag`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "type")]
 enum Job {
     Running { by: UserId },
 }
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Jobs(Vec<Job>);
 
 impl Machine for Jobs {

@@ -44,7 +44,7 @@ impl UntaggedTestNumber {
     }
 }
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Fields")]
 struct CounterFields(u64, Option<UntaggedTestNumber>, String);
 
@@ -66,7 +66,7 @@ struct UpgradedCounterFormat {
 }
 
 /// The state, with the number of its commands, or a command, with the number of its request.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct UpgradableCounter(CounterFields);
 
 impl Serialize for UpgradableCounter {

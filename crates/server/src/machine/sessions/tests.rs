@@ -383,7 +383,7 @@ fn restore_replaces_all_sessions() {
 }
 
 /// Answers each command with the cluster time in seconds.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Clock {
     seconds: u64,
 }

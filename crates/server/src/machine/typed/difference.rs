@@ -1,4 +1,4 @@
-//! Locates a difference between the RON of a value and the RON of its decoded copy, for an error message.
+//! Locates a difference between the texts of a value and of its decoded copy, for an error message.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -82,6 +82,22 @@ fn find_difference_in_fields<'a>(
     })
 }
 
+/// Returns the innermost field in which two texts of `Debug` first differ, such as `tip` for
+/// `Bill { tip: Some(Cents(5)) }` and `Bill { tip: Some(Euros(5)) }`.
+pub(super) fn find_printed_field<'a>(original: &'a str, copy: &str) -> Option<&'a str> {
+    let compound = CompoundValueText::parse(original)?;
+    let copy_compound = CompoundValueText::parse(copy)?;
+    if compound.opening != copy_compound.opening {
+        return None;
+    }
+
+    let mut pairs = compound.parts.iter().zip(&copy_compound.parts);
+    let (part, copy_part) = pairs.find(|(part, copy_part)| part != copy_part)?;
+    // A map prints its keys like fields, but has no name before its brace.
+    let is_field = compound.opening != "{" && !part.label.is_empty();
+    find_printed_field(part.value, copy_part.value).or(is_field.then(|| name_of(part)))
+}
+
 /// Returns the innermost field or key of `text` whose value contains the byte `offset`, or ends there.
 pub(super) fn find_field_at(text: &str, offset: usize) -> Option<&str> {
     let mut field = None;
@@ -103,10 +119,10 @@ pub(super) fn find_field_at(text: &str, offset: usize) -> Option<&str> {
     field
 }
 
-/// Returns the position of `slice`, which must be a slice of `text`.
+/// Returns the position of `slice` in `text`. For a slice of another string, the position is out of bounds.
 pub(super) fn range_within(text: &str, slice: &str) -> Range<usize> {
-    let start = slice.as_ptr().addr() - text.as_ptr().addr();
-    start..start + slice.len()
+    let start = slice.as_ptr().addr().wrapping_sub(text.as_ptr().addr());
+    start..start.saturating_add(slice.len())
 }
 
 fn sort<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {
@@ -117,6 +133,6 @@ fn sort<T: Ord>(items: impl Iterator<Item = T>) -> Vec<T> {
 
 /// Returns `name` for the labels `name:`, `r#name:` and `"name":`.
 fn name_of<'a>(part: &CompoundValuePart<'a>) -> &'a str {
-    let label = part.label.trim_end_matches(':');
+    let label = part.label.trim_end_matches([':', ' ']);
     label.trim_start_matches("r#").trim_matches('"')
 }

@@ -67,6 +67,8 @@ pub(super) enum RoundTripError {
 pub(super) enum ValueChange {
     /// The type writes a field that it does not read.
     Unread,
+    /// The two differ in something that the type does not write.
+    Unwritten,
     Reordered,
     OtherVariant,
     /// The type reads the value, and turns it into another one.
@@ -83,10 +85,15 @@ impl ValueChange {
         let name = field.unwrap_or_default();
         match self {
             Self::Unread => format!(
-                "writes the field `{name}`, but does not read it. For a cache, use \
-                 `#[serde(default, skip_serializing)]`, or `#[serde(skip)]` if nothing is stored yet. For a \
+                "writes the field `{name}`, but does not read it. For a cache, wrap its type in `Cache`. For a \
                  renamed field, add `#[serde(alias = \"{name}\")]`. For an `untagged` enum, add \
                  `#[serde(deny_unknown_fields)]`"
+            ),
+            Self::Unwritten => format!(
+                "would come back changed{place}, because serde does not write the difference. Wrap the type of a \
+                 cache or of a retired field in `Cache`. For any other skipped field, replace `skip` by `default`. \
+                 If two `untagged` variants look alike, or a flattened `None` looks like `Some`, give one of them a \
+                 field that the other lacks"
             ),
             Self::Reordered => format!(
                 "would come back in another order{place}. Read it in the order in which it is written. If the \

@@ -73,7 +73,7 @@ fn parse_pairs(text: &str) -> Option<Vec<(&str, &str)>> {
 }
 
 /// Returns the text with the items of each map and set in order.
-fn sort_maps_and_sets(text: &str) -> String {
+pub(super) fn sort_maps_and_sets(text: &str) -> String {
     let mut result = String::new();
     let mut copied_until = 0;
     for (offset, delimiter) in top_level_delimiters(text) {

@@ -17,13 +17,12 @@ use super::writer::{FactRecorder, FieldOfType, write_and_record};
 
 /// Returns the fields whose values were `ignored` while `value` was decoded, apart from those that the
 /// value itself writes and ignores.
-#[inline]
 pub(super) fn find_unknown_fields<V: Serialize + DeserializeOwned>(
     value: &V,
-    ignored: IgnoredFields,
+    ignored: &IgnoredFields,
 ) -> Result<BTreeSet<String>, RoundTripError> {
     if ignored.lost.is_empty() {
-        return Ok(ignored.lost);
+        return Ok(BTreeSet::new());
     }
     Ok(&ignored.lost - &list_ignored_fields(value, ())?)
 }

@@ -1,6 +1,5 @@
-//! Sorts and verifies a snapshot on the thread that stores it. That takes longer than writing it, and
-//! commands need not wait for it. With [a copy of the state](Machine::copy_for_snapshot), that thread also
-//! does the writing.
+//! Encodes and verifies a snapshot on the thread that stores it, so that commands wait only for a clone of the
+//! state.
 
 use std::io::{self, Read};
 use std::panic::{AssertUnwindSafe, UnwindSafe};
@@ -8,9 +7,9 @@ use std::sync::{Arc, LazyLock};
 
 use super::Machine;
 use super::error::RoundTripError;
-use super::round_trip::UncheckedState;
+use super::round_trip::encode_state;
 
-/// A state that is verified on its first read. Reading fails if it would come back changed.
+/// A state that is encoded and verified on its first read. Reading fails if it would come back changed.
 ///
 /// Clones share the work and its result, and each has its own position.
 #[derive(Clone, Debug)]
@@ -24,26 +23,14 @@ type Verification = Result<String, RoundTripError>;
 type PendingVerification = Box<dyn FnOnce() -> Verification + Send + UnwindSafe>;
 
 impl LazilyVerifiedSnapshot {
-    /// Copies a state, or writes it if it has no copy. Later changes of the state do not affect the result.
-    pub(super) fn capture<T: Machine>(state: &T) -> Result<Self, RoundTripError> {
-        let pending: PendingVerification = if let Some(copy) = state.copy_for_snapshot() {
-            // A panic drops the copy, so no code sees it afterwards.
-            let copy = AssertUnwindSafe(copy);
-            Box::new(move || {
-                let written = UncheckedState::write::<T>(&copy)?;
-                // While the copy exists, each command may have to clone what it changes.
-                drop(copy);
-                written.check::<T>()
-            })
-        } else {
-            let written = UncheckedState::write(state)?;
-            Box::new(move || written.check::<T>())
-        };
-
-        Ok(Self {
-            result: Arc::new(LazyLock::new(pending)),
+    /// Clones a state. Later changes of the state do not affect the result.
+    pub(super) fn capture<T: Machine>(state: &T) -> Self {
+        // A panic drops the clone, so no code sees it afterwards.
+        let clone = AssertUnwindSafe(state.clone());
+        Self {
+            result: Arc::new(LazyLock::new(Box::new(move || encode_state::<T>(&clone)))),
             position: 0,
-        })
+        }
     }
 
     /// Returns the verified text. Only the first call does the work.
