@@ -442,10 +442,9 @@ fn files_belong_to_one_state_machine() {
         0
     );
 
-    // Earlier releases read only version 1.
-    for (name, version) in [("usual", "(version:1,"), ("own", "(version:2,")] {
+    for (name, names_machine) in [("usual", false), ("own", true)] {
         let note = std::fs::read_to_string(folder.path().join(name).join("cluster.ron")).unwrap();
-        assert!(note.starts_with(version), "{note}");
+        assert_eq!(note.contains("machine:"), names_machine, "{note}");
     }
 
     for start in ["own.ron", "--data-dir own"] {

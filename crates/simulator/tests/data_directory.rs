@@ -157,9 +157,7 @@ fn deleted_or_changed_files_are_noticed_and_written_again() {
 
     fn each_file(folder: &Path, harm: fn(&Path) -> std::io::Result<()>) {
         for entry in fs::read_dir(folder.join("S2")).unwrap().map(Result::unwrap) {
-            if entry.file_name() != "lock" {
-                harm(&entry.path()).unwrap();
-            }
+            harm(&entry.path()).unwrap();
         }
     }
     let harms: [fn(&Path); 4] = [

@@ -29,6 +29,8 @@ pub struct RealDisk {
     /// The files that are open for writing, by name.
     files: BTreeMap<String, WritableFile>,
     lock: Arc<DirectoryLock>,
+    /// The directory, if it lies in the locked one.
+    subdirectory: Option<FileIdentity>,
     syncing: Syncing,
 }
 
@@ -40,7 +42,7 @@ struct DirectoryLock {
 }
 
 /// A path, and the inode that it first referred to. Detects a file that was moved, deleted or replaced.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct FileIdentity {
     path: PathBuf,
     inode: u64,
@@ -161,12 +163,39 @@ impl RealDisk {
                     file: lock,
                     directory: identity,
                 }),
+                subdirectory: None,
                 syncing,
             }),
             Err(TryLockError::WouldBlock) => Err(DirectoryError::InUse {
                 path: directory.into(),
             }),
             Err(TryLockError::Error(source)) => Err(DirectoryError::Io { path, source }),
+        }
+    }
+
+    /// Opens a directory in this one, and creates it if it does not exist. It shares this directory's lock,
+    /// and so keeps no file open, which would stop a user on Windows from deleting it.
+    #[doc(hidden)]
+    pub fn open_subdirectory(&self, name: &str) -> io::Result<Self> {
+        self.check_directory_is_in_place()?;
+
+        let directory = self.directory.join(name);
+        create_directory_durably(&directory, self.syncing)?;
+        Ok(Self {
+            subdirectory: Some(FileIdentity::from_path(&directory)?),
+            directory,
+            files: BTreeMap::new(),
+            lock: Arc::clone(&self.lock),
+            syncing: self.syncing,
+        })
+    }
+
+    /// Fails if the directory was moved, deleted or replaced since it was opened.
+    fn check_directory_is_in_place(&self) -> io::Result<()> {
+        self.lock.directory.check_path_still_names_file(None)?;
+        match &self.subdirectory {
+            Some(subdirectory) => subdirectory.check_path_still_names_file(None),
+            None => Ok(()),
         }
     }
 
@@ -199,7 +228,7 @@ impl RealDisk {
     /// Returns the handle of an existing file, and opens the file for writing if needed.
     fn writable_file(&mut self, name: &str) -> io::Result<&mut WritableFile> {
         if !self.files.contains_key(name) {
-            self.lock.directory.check_path_still_names_file(None)?;
+            self.check_directory_is_in_place()?;
             let file = OpenOptions::new()
                 .read(true)
                 .write(true)
@@ -295,6 +324,7 @@ impl Disk for RealDisk {
             directory: self.directory.clone(),
             files: BTreeMap::new(),
             lock: Arc::clone(&self.lock),
+            subdirectory: self.subdirectory.clone(),
             syncing: self.syncing,
         })
     }
@@ -302,7 +332,7 @@ impl Disk for RealDisk {
     fn create(&mut self, name: &str) -> io::Result<()> {
         name::check_file_name(name)?;
         let path = self.directory.join(name);
-        self.lock.directory.check_path_still_names_file(None)?;
+        self.check_directory_is_in_place()?;
 
         let file = create_private_file(&path)?;
         self.files
@@ -341,7 +371,7 @@ impl Disk for RealDisk {
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.lock.directory.check_path_still_names_file(None)?;
+        self.check_directory_is_in_place()?;
         self.allow_deletion(name);
         fs::remove_file(self.existing_path(name)?)?;
         self.files.remove(name);

@@ -99,6 +99,7 @@ mod single_file;
 mod snapshot_file;
 mod state;
 mod sync;
+mod tag;
 
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -129,6 +130,8 @@ use self::snapshot_file::{
 };
 use self::state::WalBookkeeping;
 pub use self::sync::WalSync;
+#[doc(hidden)]
+pub use self::tag::ClusterTag;
 use crate::storage::space::DiskSpace;
 
 /// Owner of a log. The log refuses files of another cluster or node.

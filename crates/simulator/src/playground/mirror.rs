@@ -8,69 +8,133 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
-use std::path::Path;
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::{fs, io};
 
+use raft_consensus::types::NodeId;
 use raft_consensus::types::disk::Disk;
 use raft_server::storage;
 use raft_server::storage::DiskOp;
-use raft_server::storage::real::{DirectoryError, RealDisk};
+use raft_server::storage::real::RealDisk;
 use raft_server::storage::simulated::SimulatedDisk;
-use raft_server::storage::wal::is_log_file;
+use raft_server::storage::wal::{ClusterTag, is_log_file};
 
-/// Returns the name and the length of each of the log's files in a node's folder, which may be missing.
-pub(super) fn list_log_files(folder: &Path) -> io::Result<BTreeMap<String, u64>> {
-    let entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
-        entries => entries?,
-    };
+/// The name and the content of each file of a log, as on a simulated disk.
+pub(super) type LogFiles = BTreeMap<String, Vec<u8>>;
 
-    let mut lengths = BTreeMap::new();
-    for entry in entries {
-        let path = entry?.path();
-        let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
-        if !is_log_file(name) {
-            continue;
-        }
+/// The folder of one server in a data directory. It may be missing.
+pub(super) struct ServerFolder {
+    data_dir: Arc<RealDisk>,
+    name: String,
+    tag: ClusterTag,
+}
 
-        // Reading a pipe or a device might never end.
-        let metadata = fs::metadata(&path)?;
-        if !metadata.is_file() {
-            return Err(io::Error::other(format!("{name} is not a file")));
-        }
-        lengths.insert(name.to_owned(), metadata.len());
+impl ServerFolder {
+    pub(super) fn new(data_dir: Arc<RealDisk>, id: NodeId, tag: ClusterTag) -> Self {
+        let name = id.to_string();
+        Self { data_dir, name, tag }
     }
-    Ok(lengths)
+
+    pub(super) fn path(&self) -> PathBuf {
+        self.data_dir.directory().join(&self.name)
+    }
+
+    /// Opens the folder for writing, and creates it if it is missing.
+    fn open(&self) -> io::Result<RealDisk> {
+        self.data_dir.open_subdirectory(&self.name)
+    }
+
+    /// Returns the name and the length of each of the log's files.
+    pub(super) fn list_log_files(&self) -> io::Result<BTreeMap<String, u64>> {
+        let entries = match fs::read_dir(self.path()) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
+            entries => entries?,
+        };
+
+        let mut lengths = BTreeMap::new();
+        for entry in entries {
+            let path = entry?.path();
+            let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
+            if !is_log_file(name) {
+                continue;
+            }
+
+            // Reading a pipe or a device might never end.
+            let metadata = fs::metadata(&path)?;
+            if !metadata.is_file() {
+                return Err(io::Error::other(format!("{name} is not a file")));
+            }
+            lengths.insert(name.to_owned(), metadata.len());
+        }
+        Ok(lengths)
+    }
+
+    /// Reads the log's files, and removes this cluster's tag from them.
+    pub(super) fn read_log_files(&self) -> io::Result<LogFiles> {
+        let mut files = LogFiles::new();
+        for name in self.list_log_files()?.into_keys() {
+            let mut content = fs::read(self.path().join(&name))?;
+            self.tag.remove_from(&name, &mut content);
+            files.insert(name, content);
+        }
+        Ok(files)
+    }
+
+    /// True if the log's files are exactly these. A file of another length is not read.
+    pub(super) fn has_log_files(&self, files: &LogFiles) -> bool {
+        let expected_lengths = files
+            .iter()
+            .map(|(name, bytes)| (name.clone(), bytes.len() as u64));
+        self.list_log_files()
+            .is_ok_and(|lengths| lengths.into_iter().eq(expected_lengths))
+            && self.read_log_files().is_ok_and(|stored| stored == *files)
+    }
+
+    /// Returns the message for a user whose changes to this folder are overwritten.
+    pub(super) fn describe_overwritten_changes(&self) -> String {
+        format!(
+            "Files in {} were deleted or changed, and are written again. A change counts only if you make it \
+             while the server is down, and then restart the server",
+            self.path().display()
+        )
+    }
 }
 
-/// Returns the name and the content of each of the log's files in a node's folder.
-pub(super) fn read_log_files(folder: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
-    let names = list_log_files(folder)?.into_keys();
-    names
-        .map(|name| fs::read(folder.join(&name)).map(|bytes| (name, bytes)))
-        .collect()
+/// True if another cluster has written one of the files that [`ServerFolder::read_log_files`] has returned.
+pub(super) fn has_foreign_file(files: &LogFiles) -> bool {
+    files
+        .iter()
+        .any(|(name, content)| ClusterTag::is_in(name, content))
 }
 
-/// Returns the name and the content of each of the log's files on a disk. The disk in a save can have other
-/// files too.
-pub(super) fn collect_log_files(disk: &SimulatedDisk) -> BTreeMap<String, Vec<u8>> {
+/// Returns the log's files on a disk. The disk in a save can have other files too.
+pub(super) fn collect_log_files(disk: &SimulatedDisk) -> LogFiles {
     let mut contents = disk.contents();
     contents.retain(|name, _| is_log_file(name));
     contents
 }
 
-/// True if the log's files in a folder are exactly these. A file of another length is not read.
-pub(super) fn has_log_files(folder: &Path, contents: &BTreeMap<String, Vec<u8>>) -> bool {
-    let expected_lengths = contents
-        .iter()
-        .map(|(name, bytes)| (name.clone(), bytes.len() as u64));
-    list_log_files(folder).is_ok_and(|lengths| lengths.into_iter().eq(expected_lengths))
-        && read_log_files(folder).is_ok_and(|files| files == *contents)
+#[cfg(test)]
+thread_local! {
+    /// The number of changes to real files that succeed. All later ones fail, as if the process had ended.
+    pub(super) static CHANGES_UNTIL_FAILURE: std::cell::Cell<u64> = const { std::cell::Cell::new(u64::MAX) };
+}
+
+/// Applies one change to the files in a data directory. Tests can make any change fail here.
+pub(super) fn apply_to_real_files(change: &DiskOp, disk: &mut RealDisk) -> io::Result<()> {
+    #[cfg(test)]
+    {
+        let remaining = CHANGES_UNTIL_FAILURE.get().checked_sub(1);
+        CHANGES_UNTIL_FAILURE.set(remaining.ok_or(io::ErrorKind::StorageFull)?);
+    }
+    change.apply(disk)
 }
 
 /// The files of one node.
 pub(super) struct DiskFileMirror {
     disk: RealDisk,
+    tag: ClusterTag,
     /// Files that changed since the last sync.
     unsynced: BTreeSet<String>,
     /// Why the files no longer follow the disk.
@@ -78,41 +142,25 @@ pub(super) struct DiskFileMirror {
 }
 
 impl DiskFileMirror {
-    /// Writes the contents of a disk to real files, and mirrors its changes from then on.
-    pub(super) fn begin(disk: RealDisk, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
-        let mut mirror = Self::unwritten(disk);
-        mirror.write_difference(contents)?;
+    /// Makes `files` the durable log in a folder. Returns the mirror for all later changes.
+    pub(super) fn begin(folder: &ServerFolder, files: &LogFiles) -> io::Result<Self> {
+        let mut mirror = Self {
+            disk: folder.open()?,
+            tag: folder.tag,
+            unsynced: BTreeSet::new(),
+            failure: None,
+        };
+        mirror.write_difference(folder, files)?;
 
         // An earlier process may have ended before it synced the files that are equal already.
-        mirror.unsynced = contents
-            .keys()
-            .filter(|name| is_log_file(name))
-            .cloned()
-            .collect();
+        mirror.unsynced = files.keys().cloned().collect();
         mirror.sync_changed_files()?;
         Ok(mirror)
     }
 
-    /// Returns a mirror to which nothing was written yet.
-    pub(super) fn unwritten(disk: RealDisk) -> Self {
-        Self {
-            disk,
-            unsynced: BTreeSet::new(),
-            failure: None,
-        }
-    }
-
-    /// Writes the contents of a disk to the files, and resumes mirroring after a failure. The files
-    /// are durable after the next [`sync`](Self::sync).
-    pub(super) fn write_all(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> Option<String> {
-        let result = self.write_difference(contents);
-        self.failure = None;
-        self.stop_mirroring_on_error(result)
-    }
-
-    /// Makes the log's files in the folder equal to those in `contents`.
-    fn write_difference(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
-        let changes = storage::difference(&read_log_files(self.disk.directory())?, contents);
+    /// Makes the log's files in the folder equal to `files`.
+    fn write_difference(&mut self, folder: &ServerFolder, files: &LogFiles) -> io::Result<()> {
+        let changes = storage::difference(&folder.read_log_files()?, files);
         changes.iter().try_for_each(|change| self.apply(change))
     }
 
@@ -123,7 +171,7 @@ impl DiskFileMirror {
 
     /// Rewrites the files that another program has deleted or changed, and returns a message if there were
     /// any.
-    pub(super) fn repair_files(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
+    pub(super) fn repair_files(&mut self, folder: &ServerFolder, disk: &mut SimulatedDisk) -> Option<String> {
         let failure_message = self.apply_changes(disk.drain_journal());
 
         let contents = collect_log_files(disk);
@@ -131,36 +179,19 @@ impl DiskFileMirror {
             // After any other failure, such as a full disk, the files differ without outside changes.
             Some(io::ErrorKind::NotFound) => true,
             Some(_) => return failure_message,
-            None => !has_log_files(self.disk.directory(), &contents),
+            None => !folder.has_log_files(&contents),
         };
 
         // Even equal files can be new ones, as after a backup was put back. So always reopen them.
         self.failure = None;
-        let mut result = self.reopen_folder();
+        let mut result = folder.open().map(|reopened| self.disk = reopened);
         if was_changed_outside && result.is_ok() {
             self.unsynced.retain(|name| contents.contains_key(name));
-            result = self.write_difference(&contents);
+            result = self.write_difference(folder, &contents);
         }
 
-        self.stop_mirroring_on_error(result).or_else(|| {
-            was_changed_outside.then(|| {
-                format!(
-                    "Files in {} were deleted or changed, and are written again. A change counts only \
-                     if you make it while the server is down, and then restart the server",
-                    self.disk.directory().display()
-                )
-            })
-        })
-    }
-
-    fn reopen_folder(&mut self) -> io::Result<()> {
-        // The open files may be the deleted ones. If the folder is still locked, this mirror holds the lock.
-        self.disk = match RealDisk::open_with(self.disk.directory(), self.disk.syncing()) {
-            Ok(disk) => disk,
-            Err(DirectoryError::InUse { .. }) => self.disk.share().ok_or(io::ErrorKind::Unsupported)?,
-            Err(error) => return Err(io::Error::other(error)),
-        };
-        Ok(())
+        self.stop_mirroring_on_error(result)
+            .or_else(|| was_changed_outside.then(|| folder.describe_overwritten_changes()))
     }
 
     /// Applies changes of the disk to the files. Returns a message at the first failure, and does
@@ -207,7 +238,8 @@ impl DiskFileMirror {
             return Ok(());
         }
 
-        change.apply(&mut self.disk)?;
+        let tagged_change = self.add_tag(change)?;
+        apply_to_real_files(&tagged_change, &mut self.disk)?;
         match change {
             DiskOp::Create { name } | DiskOp::Write { name, .. } | DiskOp::SetLen { name, .. } => {
                 self.unsynced.insert(name.clone());
@@ -221,6 +253,32 @@ impl DiskFileMirror {
             }
         }
         Ok(())
+    }
+
+    /// Returns the change that has the same effect on a real file, whose beginning contains the cluster's tag.
+    fn add_tag(&self, change: &DiskOp) -> io::Result<DiskOp> {
+        let DiskOp::Write { name, offset, bytes } = change else {
+            return Ok(change.clone());
+        };
+        let start = usize::try_from(*offset).unwrap_or(usize::MAX);
+        if start >= ClusterTag::PREFIX_BYTES {
+            return Ok(change.clone());
+        }
+
+        // The write may cover only a part of the header, so rewrite all of it.
+        let end = start + bytes.len();
+        let mut content = self.disk.read(name)?;
+        content.truncate(ClusterTag::PREFIX_BYTES);
+        self.tag.remove_from(name, &mut content);
+        content.resize(end.max(content.len()), 0);
+        content[start..end].copy_from_slice(bytes);
+        self.tag.add_to(name, &mut content);
+
+        Ok(DiskOp::Write {
+            name: name.clone(),
+            offset: 0,
+            bytes: content.into(),
+        })
     }
 
     /// Stops mirroring if `result` is an error, and returns a message about it.

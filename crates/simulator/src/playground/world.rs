@@ -16,6 +16,7 @@ mod event_queue;
 mod examiner;
 mod execute;
 mod folder;
+mod folder_move;
 mod image;
 mod load;
 mod programs;
@@ -112,6 +113,8 @@ pub struct World<M> {
     mirror_errors: Vec<String>,
     /// Folder with the files that mirror the nodes' disks.
     data_dir: Option<super::data_dir::DataDir>,
+    /// Holds that folder instead of `data_dir`, while its files can't be written.
+    unfinished_move: Option<folder_move::FolderMove>,
     /// The state machine, for data folders and narrators.
     machine_vtable: &'static MachineVtable,
     /// The log of another implementation, if the world plays one.

@@ -4,6 +4,7 @@
 //!
 //! - bytes 0 to 7: magic number
 //! - bytes 8 to 11: version
+//! - bytes 12 to 15: zeros, or the [tag](super::tag) of a data folder of the playground
 //! - from byte 16 on: integers of 8 bytes, in the order in which [`SegmentHeader::encode`] lists them
 //! - bytes 104 to 107: checksum of all bytes before
 //! - bytes 108 to 111: checksum of the tail
@@ -29,10 +30,11 @@ pub(super) const VERSION: u32 = 2;
 
 const FIXED_BYTES: usize = 112;
 const VERSION_OFFSET: usize = 8;
+pub(super) const TAG_OFFSET: usize = 12;
 const FIELDS_OFFSET: usize = 16;
 const FIELD_COUNT: usize = 11;
-const CHECKSUM_OFFSET: usize = 104;
-const TAIL_CHECKSUM_OFFSET: usize = 108;
+pub(super) const CHECKSUM_OFFSET: usize = 104;
+pub(super) const TAIL_CHECKSUM_OFFSET: usize = 108;
 
 /// Header of a segment: its identity, and the state after all earlier segments.
 #[derive(Clone, Debug, PartialEq, Eq)]

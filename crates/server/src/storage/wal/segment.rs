@@ -36,7 +36,8 @@ impl SegmentNumber {
     }
 
     /// Parses a file name. Returns `None` if it is not the name of a segment.
-    pub(super) fn from_file_name(name: &str) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn from_file_name(name: &str) -> Option<Self> {
         let digits = name.strip_prefix("wal-")?.strip_suffix(".log")?;
         let number = Self(digits.parse().ok()?);
         (number.0 > 0 && number.file_name() == name).then_some(number)

@@ -22,9 +22,9 @@ impl LogFileKind {
 
     /// Recognises a file by its magic number. The name counts too, because that number can be damaged.
     pub fn detect(name: &str, prefix: &[u8]) -> Option<Self> {
-        if prefix == header::MAGIC || SegmentNumber::from_file_name(name).is_some() {
+        if prefix.starts_with(&header::MAGIC) || SegmentNumber::from_file_name(name).is_some() {
             Some(Self::Segment)
-        } else if prefix == snapshot_file::MAGIC || is_log_file(name) {
+        } else if prefix.starts_with(&snapshot_file::MAGIC) || is_log_file(name) {
             Some(Self::Other)
         } else {
             None

@@ -21,7 +21,7 @@ use raft_server::storage::wal::{Wal, WalSync};
 use crate::playground::clock::Clock;
 use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
 use crate::playground::disk_writes::{DiskRecords, LISTED};
-use crate::playground::mirror::DiskFileMirror;
+use crate::playground::mirror::{DiskFileMirror, LogFiles, ServerFolder, collect_log_files};
 use crate::playground::panics::{CaughtPanic, catch_panic};
 use crate::playground::recording::Unknown;
 use crate::playground::settings::DiskFault;
@@ -46,12 +46,14 @@ pub(in crate::playground) enum HostRequest {
     ForgetRoute(NodeId),
     /// Changes the node's own address.
     Readdress(Address),
-    /// Mirrors its disk to these files from now on.
-    BeginMirror(DiskFileMirror),
+    /// Returns the log's files on its disk.
+    CopyLogFiles,
+    /// Mirrors the later changes of its disk to these files, or to none.
+    SetMirror(Option<Box<DiskFileMirror>>),
     /// Makes the mirror of its disk durable.
     SyncMirror,
     /// Writes the files again if they were deleted or changed.
-    MendMirror,
+    MendMirror(ServerFolder),
     /// Makes its disk fail, or repairs it.
     DiskFault(DiskFault),
 }
@@ -94,6 +96,8 @@ pub(in crate::playground) enum HostResponse {
     Listed(Box<DiskRecords>),
     /// Copy of its memory, pending syncs and disk. `None` if its disk has failed.
     Dumped(Option<Box<NodeDump>>),
+    /// The log's files on its disk.
+    Copied(LogFiles),
     /// The request is done. The text describes a failure of the disk's mirror.
     Done(Option<String>),
 }
@@ -137,6 +141,20 @@ pub(in crate::playground) struct StoppedNode {
     pub(in crate::playground) open_proposals: Vec<ProposalId>,
     /// Kept next to the disk. These are only hints.
     pub(in crate::playground) routes: Routes,
+}
+
+impl StoppedNode {
+    /// Mirrors the later changes of the disk to these files, or to none.
+    pub(in crate::playground) fn set_mirror(&mut self, mirror: Option<DiskFileMirror>) {
+        restart_journal(&mut self.disk);
+        self.mirror = mirror;
+    }
+}
+
+/// Records the changes of a disk for a new mirror. Discards the earlier ones, which its files include.
+fn restart_journal(disk: &mut SimulatedDisk) {
+    disk.enable_journal();
+    disk.drain_journal();
 }
 
 /// A running node, with its pending syncs and the files that mirror its disk.
@@ -293,11 +311,16 @@ impl<M: Inspect + Default> HostedNode<M> {
                 self.node.routes_mut().readdress(address);
                 HostResponse::Done(None)
             }
-            HostRequest::BeginMirror(mirror) => HostResponse::Done(self.begin_mirroring(mirror)),
-            HostRequest::MendMirror => HostResponse::Done(
+            HostRequest::CopyLogFiles => HostResponse::Copied(collect_log_files(self.node.disk_mut())),
+            HostRequest::SetMirror(mirror) => {
+                restart_journal(self.node.disk_mut());
+                self.mirror = mirror.map(|mirror| *mirror);
+                HostResponse::Done(None)
+            }
+            HostRequest::MendMirror(folder) => HostResponse::Done(
                 self.mirror
                     .as_mut()
-                    .and_then(|mirror| mirror.repair_files(self.node.disk_mut())),
+                    .and_then(|mirror| mirror.repair_files(&folder, self.node.disk_mut())),
             ),
             HostRequest::SyncMirror => {
                 HostResponse::Done(self.mirror.as_mut().and_then(DiskFileMirror::sync))
@@ -341,21 +364,11 @@ impl<M: Inspect + Default> HostedNode<M> {
         }
     }
 
-    fn begin_mirroring(&mut self, mut mirror: DiskFileMirror) -> Option<String> {
-        let disk = self.node.disk_mut();
-
-        // The mirror gets later changes from the journal. Discard the earlier ones, which the copy includes.
-        disk.enable_journal();
-        disk.drain_journal();
-        let mirror_error = mirror.write_all(&disk.contents());
-        self.mirror = Some(mirror);
-        mirror_error
-    }
-
     /// Applies the latest changes of the disk to its mirror.
     fn update_mirror(&mut self) -> Option<String> {
-        let mirror = self.mirror.as_mut()?;
-        mirror.apply_changes(self.node.disk_mut().drain_journal())
+        // The journal must not grow after the mirror is gone.
+        let changes = self.node.disk_mut().drain_journal();
+        self.mirror.as_mut()?.apply_changes(changes)
     }
 
     fn export_node_state(&self) -> Option<Box<NodeDump>> {

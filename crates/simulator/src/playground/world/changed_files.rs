@@ -3,9 +3,7 @@
 //! A run must be repeatable without the files. So a change takes effect only as a command that contains
 //! the new bytes.
 
-use std::collections::BTreeMap;
 use std::io;
-use std::path::Path;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
@@ -14,19 +12,20 @@ use raft_server::storage::simulated::FileContent;
 use raft_server::storage::wal::{OpenError, Recovered, is_log_lost};
 
 use super::super::command::{Command, CommandError};
-use super::super::mirror::{collect_log_files, has_log_files, list_log_files, read_log_files};
+use super::super::mirror::{LogFiles, ServerFolder, collect_log_files, has_foreign_file};
 use super::World;
 use super::server_files::{create_disk_with_files, identity_of, is_unreadable_disk};
 
 impl<M: Inspect + Default> World<M> {
     /// Reads the folder of a stopped node. If its files differ from the node's disk, returns the command
-    /// that makes them its disk. This changes nothing.
+    /// that makes them its disk. This does not change the run.
     ///
     /// # Errors
     ///
     /// If the files can't be read, are too large, or belong to another server or cluster.
     #[inline(never)]
     pub fn read_changed_files(&mut self, id: NodeId) -> Result<Option<Command>, CommandError> {
+        self.retry_folder_move();
         let (Some(data_dir), Some(server)) = (&self.data_dir, self.nodes.get(&id)) else {
             return Ok(None);
         };
@@ -41,15 +40,22 @@ impl<M: Inspect + Default> World<M> {
         };
         let folder = data_dir.folder_of(id);
         let can_differ = is_folder_intact && data_dir.is_marked() && !self.has_programs();
-        if !can_differ || has_log_files(&folder, &collect_log_files(&stopped.disk)) {
+        if !can_differ || folder.has_log_files(&collect_log_files(&stopped.disk)) {
             return Ok(None);
         }
 
         let refuse = |problem: String| CommandError::Files {
-            folder: folder.clone(),
+            folder: folder.path(),
             problem,
         };
         let files = read_files_within_limit(&folder).map_err(refuse)?;
+        if has_foreign_file(&files) {
+            return Err(refuse("belong to another cluster".to_owned()));
+        }
+        let files = files
+            .into_iter()
+            .map(|(name, bytes)| (name, FileContent(bytes.into())))
+            .collect();
         let new_disk = create_disk_with_files(&files);
 
         // Files that were missing when the folder was opened may still be put back. Only `wipe` gives up on them.
@@ -71,8 +77,9 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    /// True if a log can't be an earlier one of this node. All simulated clusters have the same ID, so only
-    /// the entries can show that: one has the index and term of a known entry, but another content.
+    /// True if a log can't be an earlier one of this node. The branches of a cluster share its identity, and
+    /// older folders have none. So only the entries can show that: one has the index and term of a known entry,
+    /// but another content.
     fn is_from_another_run(&mut self, id: NodeId, recovered: &Recovered) -> bool {
         let cluster = self.view_without_contents();
         let own_log = cluster.node(id).map(|node| &node.log);
@@ -86,10 +93,10 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Reads the log's files in a folder. The error continues the sentence `The files in d/S1 …`.
-fn read_files_within_limit(folder: &Path) -> Result<BTreeMap<String, FileContent>, String> {
+fn read_files_within_limit(folder: &ServerFolder) -> Result<LogFiles, String> {
     let describe_error = |error: io::Error| format!("can't be read: {error}");
 
-    let total_bytes: u64 = list_log_files(folder).map_err(describe_error)?.values().sum();
+    let total_bytes: u64 = folder.list_log_files().map_err(describe_error)?.values().sum();
     if total_bytes > Command::FILE_BYTES_MAX {
         let limit = Command::FILE_BYTES_MAX >> 20;
         return Err(format!(
@@ -97,8 +104,5 @@ fn read_files_within_limit(folder: &Path) -> Result<BTreeMap<String, FileContent
         ));
     }
 
-    let files = read_log_files(folder).map_err(describe_error)?.into_iter();
-    Ok(files
-        .map(|(name, bytes)| (name, FileContent(bytes.into())))
-        .collect())
+    folder.read_log_files().map_err(describe_error)
 }

@@ -156,6 +156,7 @@ impl<M: Inspect + Default> World<M> {
             HostResponse::Inspected(_)
             | HostResponse::Listed(_)
             | HostResponse::Dumped(_)
+            | HostResponse::Copied(_)
             | HostResponse::Done(_) => {
                 unreachable!("`Step` is answered with `Stepped`")
             }

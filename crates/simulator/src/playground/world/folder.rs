@@ -3,7 +3,6 @@
 //! The folder of a stopped server belongs to the user, who may change its files before a restart. So it
 //! is written only if the server's disk changes, or if the server starts without having read it.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::types::NodeId;
@@ -11,10 +10,9 @@ use raft_server::machine::Inspect;
 use raft_server::node::first_nodes;
 use raft_server::storage::Syncing;
 
-use super::super::data_dir::{self, DataDir};
 use super::super::host::{HostRequest, HostResponse, StoppedNode};
-use super::super::mirror::DiskFileMirror;
-use super::server_files::{is_unreadable_disk, open_folder, write_disk_files};
+use super::super::mirror::collect_log_files;
+use super::server_files::write_log_files;
 use super::{World, WorldError};
 
 impl<M: Inspect + Default> World<M> {
@@ -25,94 +23,19 @@ impl<M: Inspect + Default> World<M> {
     ///
     /// If the files can't be written. The world can continue without them.
     #[inline(never)]
+    #[expect(clippy::needless_pass_by_value, reason = "users' programs pass a `PathBuf`")]
     pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
-        let folder = DataDir {
-            syncing: Syncing::Never,
-            ..DataDir::lasting(self.machine_vtable, path)
-        };
-        data_dir::check_vacant(&folder)?;
-        self.begin_mirroring_disks(&folder, BTreeMap::new())
+        self.mirror_to_vacant_folder(&path, Syncing::Never)
     }
 
     /// True if the disks are mirrored [to a temporary folder](Self::mirror_to_temporary).
     #[doc(hidden)]
     pub fn has_temporary_files(&self) -> bool {
-        self.data_dir.as_ref().is_some_and(|folder| !folder.is_lasting())
-    }
-
-    /// Takes over the data directory of another world, and mirrors this world's disks there. If
-    /// that fails, it is [reported](Self::drain_complaints), and the world continues without files.
-    #[inline(never)]
-    pub fn take_files_from(&mut self, mut previous: Self) {
-        let Some(folder) = previous.data_dir.take() else {
-            return;
-        };
-
-        let mut kept_mirrors = BTreeMap::new();
-        for id in first_nodes(previous.nodes.len() as u64) {
-            let Some(mut stopped) = previous.server(id).stopped.take() else {
-                continue;
-            };
-            if folder.is_marked() && self.has_same_stopped_disk(id, &stopped) {
-                kept_mirrors.insert(id, stopped.mirror);
-            } else if let Some(mirror) = &mut stopped.mirror {
-                // Tell the user if changes to the files are lost.
-                self.mirror_errors.extend(mirror.repair_files(&mut stopped.disk));
-            }
-        }
-
-        drop(previous);
-        if let Err(error) = self.begin_mirroring_disks(&folder, kept_mirrors) {
-            self.mirror_errors.push(error.to_string());
-        }
-    }
-
-    /// True if a node is stopped here too, with the disk that the folder of `other` was given.
-    fn has_same_stopped_disk(&self, id: NodeId, other: &StoppedNode) -> bool {
-        let has_mirror_failed = other.mirror.as_ref().is_some_and(DiskFileMirror::has_failed);
-        let stopped = self.nodes.get(&id).and_then(|server| server.stopped.as_ref());
-        !has_mirror_failed && stopped.is_some_and(|stopped| stopped.disk.contents() == other.disk.contents())
-    }
-
-    /// Writes all disks to the data directory, except those of the stopped servers in `kept_mirrors`.
-    ///
-    /// The description of the cluster is removed first and written last, so that an incomplete folder is
-    /// never used as a cluster.
-    pub(super) fn begin_mirroring_disks(
-        &mut self,
-        folder: &DataDir,
-        mut kept_mirrors: BTreeMap<NodeId, Option<DiskFileMirror>>,
-    ) -> Result<(), WorldError> {
-        data_dir::mark_incomplete(folder)?;
-
-        for id in first_nodes(self.nodes.len() as u64) {
-            if let Some(stopped) = self.server(id).stopped.as_mut() {
-                stopped.mirror = match kept_mirrors.remove(&id) {
-                    Some(mirror) => mirror,
-                    None if is_unreadable_disk(&stopped.disk) => None,
-                    None => Some(write_disk_files(folder, id, &mut stopped.disk)?),
-                };
-                stopped.disk.enable_journal();
-                continue;
-            }
-
-            // A running node owns its disk, so its host writes the files.
-            let mirror = DiskFileMirror::unwritten(open_folder(folder, id)?);
-            if let HostResponse::Done(Some(mirror_error)) =
-                self.host.call(id, HostRequest::BeginMirror(mirror))
-            {
-                self.mirror_errors.push(mirror_error);
-            }
-        }
-
-        data_dir::write_rules_marker(folder, self.settings.rules)?;
-        data_dir::mark_complete(
-            folder,
-            self.nodes.len() as u64,
-            self.configuration.voters.len() as u64,
-        )?;
-        self.data_dir = Some(folder.to_owned());
-        Ok(())
+        let moving_folder = self.unfinished_move.as_ref().map(|unfinished| &unfinished.folder);
+        self.data_dir
+            .as_ref()
+            .or(moving_folder)
+            .is_some_and(|folder| !folder.is_lasting())
     }
 
     /// Rewrites the files of running servers that another program has deleted or changed, and reports that.
@@ -120,45 +43,54 @@ impl<M: Inspect + Default> World<M> {
     /// If the description of the cluster is gone, the whole folder was deleted or cleaned. That is no lost
     /// disk, so the files of stopped servers are rewritten too.
     pub(super) fn repair_mirrors(&mut self) {
-        let Some(folder) = self.data_dir.clone() else {
-            return;
+        let Some(folder) = &mut self.data_dir else {
+            return self.retry_folder_move();
         };
+
+        if !folder.is_marked() {
+            let path = folder.path().display().to_string();
+            if let Some(folder_move) = self.release_folder() {
+                self.move_folder(folder_move);
+            }
+            if self.data_dir.is_some() {
+                self.mirror_errors
+                    .push(format!("Files in {path} were deleted, and are written again"));
+            }
+            return;
+        }
+
+        // The folder may have been replaced by a copy. If this fails, the mirrors report that.
+        drop(folder.reclaim());
+
         // No later run reads a temporary folder, so its files can wait until their server stops.
-        let is_marked = folder.is_marked();
-        if is_marked && !folder.is_lasting() {
+        if !folder.is_lasting() {
             return;
         }
 
         for id in first_nodes(self.nodes.len() as u64) {
-            let mirror = self
-                .server(id)
-                .stopped
-                .as_ref()
-                .map(|stopped| stopped.mirror.as_ref());
-            let is_left_to_user = is_marked && mirror.flatten().is_some_and(|mirror| !mirror.has_failed());
+            let stopped = self.server(id).stopped.as_ref();
+            let mirror = stopped.and_then(|stopped| stopped.mirror.as_ref());
+            let is_left_to_user = mirror.is_some_and(|mirror| !mirror.has_failed());
             if !is_left_to_user {
                 self.repair_files_of(id);
             }
-        }
-
-        let founders = self.configuration.voters.len() as u64;
-        if !is_marked && let Err(error) = data_dir::mark_complete(&folder, self.nodes.len() as u64, founders)
-        {
-            self.mirror_errors.push(error.to_string());
         }
     }
 
     /// Rewrites the files of one server if another program has deleted or changed them, and reports that.
     pub(super) fn repair_files_of(&mut self, id: NodeId) {
+        let Some(folder) = self.data_dir.as_ref().map(|data_dir| data_dir.folder_of(id)) else {
+            return;
+        };
         let messages = match &mut self.server(id).stopped {
             // A stopped server's files are synced now, because the user may take them away.
             Some(StoppedNode {
                 mirror: Some(mirror),
                 disk,
                 ..
-            }) => [mirror.repair_files(disk), mirror.sync()],
+            }) => [mirror.repair_files(&folder, disk), mirror.sync()],
             Some(_) => return,
-            None => match self.host.call(id, HostRequest::MendMirror) {
+            None => match self.host.call(id, HostRequest::MendMirror(folder)) {
                 HostResponse::Done(message) => [message, None],
                 _ => return,
             },
@@ -168,15 +100,17 @@ impl<M: Inspect + Default> World<M> {
 
     /// Writes the new disk of a stopped server to its folder.
     pub(super) fn overwrite_files(&mut self, id: NodeId) {
-        let folder = self.data_dir.clone();
-        let (Some(folder), Some(stopped)) = (folder, self.server(id).stopped.as_mut()) else {
+        let stopped = self.nodes.get_mut(&id).and_then(|server| server.stopped.as_mut());
+        let (Some(folder), Some(stopped)) = (&mut self.data_dir, stopped) else {
             return;
         };
 
-        // The old mirror holds the folder's lock, and maybe handles of deleted files.
-        stopped.mirror = None;
-        match write_disk_files(&folder, id, &mut stopped.disk) {
-            Ok(mirror) => stopped.mirror = Some(mirror),
+        // The old mirror may hold handles of deleted files.
+        if stopped.mirror.take().is_none() {
+            folder.remember_displaced_files(id);
+        }
+        match write_log_files(folder, id, &collect_log_files(&stopped.disk)) {
+            Ok(mirror) => stopped.set_mirror(Some(mirror)),
             Err(error) => self.mirror_errors.push(error.to_string()),
         }
     }

@@ -417,6 +417,7 @@ impl<M: Inspect + Default> World<M> {
                 HostResponse::Stepped(_)
                 | HostResponse::Inspected(_)
                 | HostResponse::Listed(_)
+                | HostResponse::Copied(_)
                 | HostResponse::Done(_) => {
                     unreachable!("`Dump` is answered with `Dumped`")
                 }

@@ -1,15 +1,14 @@
 //! Reads and writes the folder of one server in a data directory.
 
 use std::collections::BTreeMap;
+use std::io;
 
 use raft_consensus::types::NodeId;
-use raft_server::storage;
-use raft_server::storage::real::RealDisk;
 use raft_server::storage::simulated::{FileContent, SimulatedDisk};
 use raft_server::storage::wal::{Identity, is_log_lost};
 
-use super::super::data_dir::{ClusterFoundingInfo, DataDir, DataDirError};
-use super::super::mirror::{DiskFileMirror, read_log_files};
+use super::super::data_dir::{DataDir, DataDirError, StoredCluster};
+use super::super::mirror::{DiskFileMirror, LogFiles, has_foreign_file};
 use super::super::network::CLUSTER;
 use super::start::WorldError;
 
@@ -24,40 +23,42 @@ pub(super) const fn identity_of(node: NodeId) -> Identity {
     }
 }
 
-/// Returns a node's disk and its mirror. The disk is empty only if the cluster is being founded.
+/// Returns a node's disk and its mirror. The disk is empty only if the cluster is being founded. A node with
+/// pending files gets no mirror, because its folder may not have them yet.
 pub(super) fn load_disk_and_mirror(
     data_dir: &DataDir,
     id: NodeId,
-    founding: ClusterFoundingInfo,
-) -> Result<(SimulatedDisk, DiskFileMirror), WorldError> {
-    let path = data_dir.folder_of(id);
-    let missing_log_error = || DataDirError::Lost {
-        path: path.clone(),
-        node: id,
-    };
+    cluster: &StoredCluster,
+) -> Result<(SimulatedDisk, Option<DiskFileMirror>), WorldError> {
+    let folder = data_dir.folder_of(id);
+    let path = folder.path();
     let to_error = |source| WorldError::Files {
-        path: path.clone(),
+        path: folder.path(),
         source,
     };
 
-    // Opening would create the folder. A backup that is moved to its path would then land inside it.
-    if !founding.is_founding && !path.exists() {
-        return Err(missing_log_error().into());
-    }
-    let real_disk = open_folder(data_dir, id)?;
-    if !founding.is_founding && is_log_lost(&real_disk, identity_of(id)).map_err(to_error)? {
-        return Err(missing_log_error().into());
+    let files = match cluster.pending.get(&id) {
+        Some(pending_files) => pending_files.clone(),
+        None => folder.read_log_files().map_err(to_error)?,
+    };
+    if has_foreign_file(&files) {
+        return Err(DataDirError::OtherCluster { path }.into());
     }
 
-    let contents = read_log_files(&path).map_err(to_error)?;
-    let mirror = DiskFileMirror::begin(real_disk, &contents).map_err(to_error)?;
-    let mut disk = SimulatedDisk::from_contents(contents).map_err(to_error)?;
+    let mut disk = SimulatedDisk::from_contents(files.clone()).map_err(to_error)?;
+    if !cluster.is_founding && is_log_lost(&disk, identity_of(id)).map_err(to_error)? {
+        return Err(DataDirError::Lost { path, node: id }.into());
+    }
+    if cluster.pending.contains_key(&id) {
+        return Ok((disk, None));
+    }
+
     disk.enable_journal();
-    Ok((disk, mirror))
+    Ok((disk, Some(write_log_files(data_dir, id, &files)?)))
 }
 
 /// Says why a server is down if [`load_disk_and_mirror`] has failed with `error`. Returns `None` if
-/// the error concerns the whole cluster, as when another program is using the folder.
+/// the error concerns the whole cluster.
 ///
 /// The text becomes part of saves, so it names no path.
 pub(super) fn describe_unusable_files(error: &WorldError) -> Option<String> {
@@ -65,8 +66,13 @@ pub(super) fn describe_unusable_files(error: &WorldError) -> Option<String> {
         WorldError::DataDir(DataDirError::Lost { .. }) => {
             "its log is missing from the data folder, or has lost its content".to_owned()
         }
-        WorldError::Files { source, .. }
-        | WorldError::Directory(storage::real::DirectoryError::Io { source, .. }) => {
+        WorldError::DataDir(DataDirError::OtherCluster { .. }) => {
+            "its files in the data folder belong to another cluster".to_owned()
+        }
+        WorldError::Files { source, .. } if source.kind() == io::ErrorKind::Other => {
+            format!("its files in the data folder can't be read: {source}")
+        }
+        WorldError::Files { source, .. } => {
             format!("its files in the data folder can't be read: {}", source.kind())
         }
         _ => return None,
@@ -99,23 +105,15 @@ pub(super) fn create_disk_with_files(files: &BTreeMap<String, FileContent>) -> S
     SimulatedDisk::from_contents(contents.collect()).expect("the names and the size were checked")
 }
 
-/// Copies a node's simulated disk to real files in `folder`. Returns the mirror that keeps the files up to date.
-pub(super) fn write_disk_files(
-    folder: &DataDir,
+/// Makes `files` the log in a node's folder. Returns the mirror that keeps the folder up to date.
+pub(super) fn write_log_files(
+    data_dir: &DataDir,
     id: NodeId,
-    disk: &mut SimulatedDisk,
+    files: &LogFiles,
 ) -> Result<DiskFileMirror, WorldError> {
-    let real_disk = open_folder(folder, id)?;
-    let path = real_disk.directory().to_owned();
-    let mirror = DiskFileMirror::begin(real_disk, &disk.contents());
-
-    // The mirror gets later changes from the disk's journal. Discard the earlier ones, which the copy includes.
-    disk.enable_journal();
-    disk.drain_journal();
-
-    mirror.map_err(|source| WorldError::Files { path, source })
-}
-
-pub(super) fn open_folder(data_dir: &DataDir, id: NodeId) -> Result<RealDisk, WorldError> {
-    Ok(RealDisk::open_with(&data_dir.folder_of(id), data_dir.syncing)?)
+    let folder = data_dir.folder_of(id);
+    DiskFileMirror::begin(&folder, files).map_err(|source| WorldError::Files {
+        path: folder.path(),
+        source,
+    })
 }

@@ -15,10 +15,10 @@ use raft_server::storage::wal::WalOptions;
 
 use super::super::clock::Clock;
 use super::super::cluster_view::Condition;
-use super::super::data_dir::{self, ClusterFoundingInfo, DataDir, DataDirError};
+use super::super::data_dir::{DataDir, DataDirError, StoredCluster};
 use super::super::host::{HostKind, HostedNode, ServerHosts, StoppedNode};
 use super::super::machine_vtable::MachineVtable;
-use super::super::mirror::DiskFileMirror;
+use super::super::mirror::{DiskFileMirror, LogFiles};
 use super::super::network::{CLUSTER, SimulatedNetwork};
 use super::super::program::Program;
 use super::super::random::RandomSource;
@@ -29,7 +29,7 @@ use super::checks::SafetyChecks;
 use super::reference_machine::ReferenceMachine;
 use super::routes::{address_of, build_initial_routes};
 use super::server_files::{
-    create_unreadable_disk, describe_unusable_files, load_disk_and_mirror, write_disk_files,
+    create_unreadable_disk, describe_unusable_files, load_disk_and_mirror, write_log_files,
 };
 use super::{Clients, Requests, SimulatedServerState, World};
 
@@ -136,44 +136,42 @@ impl<M: Inspect + Default> World<M> {
         }
         settings.check().map_err(WorldError::Settings)?;
 
-        let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
-        let founding = match &data_dir {
-            Some(folder) => data_dir::prepare_for_cluster(folder, nodes)?,
-            None => ClusterFoundingInfo {
-                founders: nodes,
-                is_founding: true,
-            },
+        let (data_dir, cluster) = match data_dir {
+            Some(path) => {
+                let (folder, cluster) = DataDir::open_for_cluster(vtable, &path, nodes)?;
+                (Some(folder), cluster)
+            }
+            None => (None, StoredCluster::new(nodes)),
         };
 
-        let configuration = Configuration::of_voters(first_nodes(founding.founders));
+        let configuration = Configuration::of_voters(first_nodes(cluster.founders));
         let mut world = Self::empty(RandomSource::new(seed), settings, configuration, host);
         world.machine_vtable = vtable;
-        let mut damage = world.load_servers(nodes, data_dir.as_ref(), founding)?;
+        let mut damage = world.load_servers(data_dir.as_ref(), &cluster)?;
         world.add_programs(programs);
         world.start_loaded_servers(&mut damage);
 
-        let can_leave_down = policy == DamagedServerPolicy::LeaveDown
-            && !founding.is_founding
-            && (damage.len() as u64) < nodes;
+        // Do this even if no server can start, because the user can't repair files that are still pending.
+        world.data_dir.clone_from(&data_dir);
+        world.finish_interrupted_move(cluster.pending);
+
+        let can_leave_down =
+            policy == DamagedServerPolicy::LeaveDown && !cluster.is_founding && (damage.len() as u64) < nodes;
         if !can_leave_down && let Some((_, first_error)) = damage.pop_first() {
             return Err(first_error);
         }
 
-        if !founding.is_founding {
+        if !cluster.is_founding {
             world.exempt_entries_of_earlier_runs();
         }
         world.begin_replay();
 
-        if let Some(folder) = &data_dir
-            && founding.is_founding
-        {
-            world.sync_mirrors();
-            data_dir::mark_complete(folder, nodes, founding.founders)?;
-        }
         if let Some(folder) = &data_dir {
-            data_dir::write_rules_marker(folder, world.settings.rules)?;
+            folder.write_rules_marker(world.settings.rules)?;
+            if cluster.is_founding {
+                world.record_started_servers()?;
+            }
         }
-        world.data_dir = data_dir;
         Ok(world)
     }
 
@@ -181,18 +179,17 @@ impl<M: Inspect + Default> World<M> {
     /// server whose files can't be loaded.
     fn load_servers(
         &mut self,
-        count: u64,
         data_dir: Option<&DataDir>,
-        founding: ClusterFoundingInfo,
+        cluster: &StoredCluster,
     ) -> Result<BTreeMap<NodeId, WorldError>, WorldError> {
         let mut damage = BTreeMap::new();
-        for id in first_nodes(count) {
-            let unmoved_nodes = first_nodes(count).map(|other| (other, 0));
+        for id in first_nodes(cluster.nodes) {
+            let unmoved_nodes = first_nodes(cluster.nodes).map(|other| (other, 0));
             let routes = build_initial_routes(id, Incarnation::default(), unmoved_nodes);
 
-            match data_dir.map(|folder| load_disk_and_mirror(folder, id, founding)) {
+            match data_dir.map(|folder| load_disk_and_mirror(folder, id, cluster)) {
                 None => self.add_stopped_server(id, SimulatedDisk::new(), None, routes),
-                Some(Ok((disk, mirror))) => self.add_stopped_server(id, disk, Some(mirror), routes),
+                Some(Ok((disk, mirror))) => self.add_stopped_server(id, disk, mirror, routes),
                 Some(Err(error)) => {
                     let Some(reason) = describe_unusable_files(&error) else {
                         return Err(error);
@@ -280,8 +277,8 @@ impl<M: Inspect + Default> World<M> {
             if let Err(error) = self.start_node(id) {
                 self.mirror_errors.push(error.to_string());
             }
-            if has_files {
-                self.add_node_to_data_dir_marker(id);
+            if has_files && let Err(error) = self.record_started_servers() {
+                self.mirror_errors.push(error.to_string());
             }
         }
     }
@@ -292,7 +289,8 @@ impl<M: Inspect + Default> World<M> {
             return (SimulatedDisk::new(), None);
         };
         let mut disk = SimulatedDisk::new();
-        match write_disk_files(&folder, id, &mut disk) {
+        disk.enable_journal();
+        match write_log_files(&folder, id, &LogFiles::new()) {
             Ok(mirror) => (disk, Some(mirror)),
             Err(error) => {
                 self.mirror_errors.push(error.to_string());
@@ -301,16 +299,13 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    /// Adds a node to the description of the cluster in the data directory. The node has a log by
-    /// then. If its files are missing at the next start, that is an error.
-    fn add_node_to_data_dir_marker(&mut self, id: NodeId) {
-        let Some(folder) = self.data_dir.clone() else {
-            return;
-        };
+    /// Records in the data directory that all nodes have a log. If a node's files are missing at the next
+    /// start, that is an error.
+    fn record_started_servers(&mut self) -> Result<(), DataDirError> {
         self.sync_mirrors();
-        let founders = self.configuration.voters.len() as u64;
-        if let Err(error) = data_dir::mark_complete(&folder, id.number(), founders) {
-            self.mirror_errors.push(error.to_string());
+        match &self.data_dir {
+            Some(folder) => folder.write_cluster_file(&self.describe_stored_cluster()),
+            None => Ok(()),
         }
     }
 
@@ -348,6 +343,7 @@ impl<M: Inspect + Default> World<M> {
             reused_step: None,
             mirror_errors: Vec::new(),
             data_dir: None,
+            unfinished_move: None,
             machine_vtable: MachineVtable::key_value(),
             replay: None,
         }

@@ -84,6 +84,7 @@ impl<M: Inspect + Default> World<M> {
             | HostResponse::Panicked(_)
             | HostResponse::Listed(_)
             | HostResponse::Dumped(_)
+            | HostResponse::Copied(_)
             | HostResponse::Done(_) => {
                 unreachable!("`Inspect` is answered with `Inspected`")
             }
@@ -136,7 +137,10 @@ impl<M: Inspect + Default> World<M> {
     pub fn disk_records(&mut self, id: NodeId) -> Option<DiskRecords> {
         let mut records = self.list_disk_writes(id)?;
         if !self.host.is_program(id) {
-            records.folder = self.data_dir.as_ref().map(|data_dir| data_dir.folder_of(id));
+            records.folder = self
+                .data_dir
+                .as_ref()
+                .map(|data_dir| data_dir.folder_of(id).path());
         }
         Some(records)
     }
@@ -171,6 +175,7 @@ impl<M: Inspect + Default> World<M> {
             | HostResponse::Panicked(_)
             | HostResponse::Inspected(_)
             | HostResponse::Dumped(_)
+            | HostResponse::Copied(_)
             | HostResponse::Done(_) => {
                 unreachable!("`List` is answered with `Listed`")
             }

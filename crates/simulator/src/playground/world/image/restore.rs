@@ -1,22 +1,22 @@
 //! Restores a world from an image.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::path::PathBuf;
 
 use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
 use raft_server::machine::Inspect;
 use raft_server::node;
 use raft_server::node::{NodeSettings, restore_node};
+use raft_server::storage::Syncing;
 use raft_server::storage::simulated::SimulatedDisk;
 
 use super::super::super::cluster_view::Condition;
-use super::super::super::data_dir::{self, DataDir};
 use super::super::super::host::{HostKind, HostedNode, StoppedNode};
 use super::super::super::machine_vtable::MachineVtable;
 use super::super::super::network::{MessageInFlight, SimulatedNetwork};
 use super::super::super::random::RandomSource;
 use super::super::super::trace::TraceBuffer;
-use super::super::start::{WorldError, node_settings};
+use super::super::start::node_settings;
 use super::super::{
     EventQueueSlot, FrozenNodeEvent, PendingSnapshot, RunningTimer, ScheduledEvent, SimulatedServerState,
     World,
@@ -50,9 +50,7 @@ impl<M: Inspect + Default> World<M> {
         let mut world = Self::from_image(image, host)?;
         world.machine_vtable = vtable;
         if let Some(path) = data_dir {
-            let folder = DataDir::lasting(vtable, path);
-            data_dir::check_vacant(&folder).map_err(WorldError::from)?;
-            world.begin_mirroring_disks(&folder, BTreeMap::new())?;
+            world.mirror_to_vacant_folder(&path, Syncing::IfPossible)?;
         }
         Ok(world)
     }
