@@ -12,6 +12,8 @@ mod possible;
 mod reseed;
 mod undo;
 
+use std::path::PathBuf;
+
 use raft_consensus::types::LogIndex;
 use raft_play_files::save::{SavedRun, shipped_names};
 use raft_play_files::teaching::lecture::note_link_number;
@@ -62,6 +64,8 @@ pub(crate) struct Navigator {
     slide_command_count: usize,
     /// The edits that `u` has undone. The last one is the next to redo.
     redo_screens: Vec<SuspendedScreen>,
+    /// The user's data folder, as the command line names it.
+    pub(super) data_folder: Option<PathBuf>,
     /// True while the first cluster, whose files are in the user's data folder, is on the screen.
     pub(super) is_in_data_folder: bool,
     /// The number of actions since the screen was opened, not counting typing and closing dialogs.

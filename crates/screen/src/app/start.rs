@@ -50,7 +50,7 @@ impl<M: Inspect + Default> App<NarratedWorld<M>> {
         let saved_version = history
             .as_deref()
             .and_then(|slots| find_autosave_hash(&opening, slots));
-        let is_in_data_folder = data_dir.is_some();
+        let data_folder = data_dir.as_ref().map(|folder| folder.path.clone());
 
         let (mut files, resolved) = open_first_cluster(opening, files, data_dir)?;
         let ResolvedOpenRequest {
@@ -95,7 +95,8 @@ impl<M: Inspect + Default> App<NarratedWorld<M>> {
 
         // The browser has an entry for the first address already.
         app.navigator.pending_navigation = None;
-        app.navigator.is_in_data_folder = is_in_data_folder;
+        app.navigator.is_in_data_folder = data_folder.is_some();
+        app.navigator.data_folder = data_folder;
         Ok(app)
     }
 

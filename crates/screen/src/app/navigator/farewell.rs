@@ -1,6 +1,7 @@
 //! Saves the user's work when the program exits, and says how to continue.
 
 use raft_play_files::save::folders::{LAST, SPARE};
+use raft_play_syntax::shell::quote_for_shell;
 
 use super::Navigator;
 use crate::activity::UserActivity;
@@ -19,8 +20,15 @@ impl Navigator {
         let mut lines = cx.session.drain_complaints();
         let farewell = self.save_before_exit(cx)?;
 
-        if let Some(instruction) = self.describe_return_to_search_origin(cx) {
-            lines.push(format!("To continue from before the search: {instruction}"));
+        let search_origin = self.describe_return_to_search_origin(cx);
+        if let Some(command) = self.format_data_folder_command(cx)
+            && !self.continues_in_data_folder()
+            && search_origin.as_ref() != Some(&command)
+        {
+            lines.push(format!("To open your data folder: {command}"));
+        }
+        if let Some(command) = search_origin {
+            lines.push(format!("To continue from before the search: {command}"));
         }
         lines.push(farewell);
         Ok(lines.join("\n"))
@@ -46,7 +54,9 @@ impl Navigator {
         // Without a history, an untouched cluster must not overwrite the earlier work in `last`.
         let is_untouched = !has_work && self.action_count == 0;
         if is_untouched && cx.files.can_save_last() && cx.files.has_last_save() {
-            return Ok(format_unchanged_farewell(cx));
+            return Ok(self
+                .format_resume_hint(cx)
+                .unwrap_or_else(|| format_unchanged_farewell(cx)));
         }
 
         quitting::save_last(cx)?;
@@ -56,7 +66,7 @@ impl Navigator {
     /// Returns the exit message after the final automatic save, e.g.
     /// `To continue: raft-play --load last`.
     fn format_farewell_after_autosave<W: Playable>(&self, cx: &Workspace<W>, has_work: bool) -> String {
-        let resume_hint = self.format_resume_hint();
+        let resume_hint = self.format_resume_hint(cx);
 
         // There is no name if the run was not worth saving.
         let Some(save_name) = cx.autosave.saver.last_save_name else {
@@ -65,8 +75,13 @@ impl Navigator {
         let program = cx.machine_vtable().program;
         let load_command = format!("{program} --load {save_name}");
 
+        // The data folder lacks the shown moment if the user has gone back in time.
+        let is_work_in_data_folder =
+            self.continues_in_data_folder() && cx.session.is_mirrored_to_data_folder();
         match resume_hint {
-            Some(hint) if has_work => format!("Your own actions: {load_command}\n{hint}"),
+            Some(hint) if has_work && !is_work_in_data_folder => {
+                format!("Your own actions: {load_command}\n{hint}")
+            }
             Some(hint) => hint,
             None if matches!(self.activity, UserActivity::Task(_)) => cx.files.farewell_message(),
             None if save_name == SPARE => {
@@ -78,14 +93,33 @@ impl Navigator {
 
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
     pub(crate) fn format_farewell<W: Playable>(&self, cx: &Workspace<W>) -> String {
-        self.format_resume_hint()
+        self.format_resume_hint(cx)
             .unwrap_or_else(|| cx.files.farewell_message())
     }
 
-    /// Says how to resume the lecture, the course or the quiz, e.g. `To continue: raft-play learn`.
+    /// Returns the command that opens the user's data folder, e.g. `raft-play --data-dir d`.
+    pub(super) fn format_data_folder_command<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
+        let path = self.data_folder.as_ref()?.to_string_lossy();
+        // Otherwise the path would be taken for an option.
+        let prefix = if path.starts_with('-') { "./" } else { "" };
+        let argument = quote_for_shell(&format!("{prefix}{path}"));
+        Some(format!("{} --data-dir {argument}", cx.machine_vtable().program))
+    }
+
+    /// True if the shown cluster continues from the data folder. The folder stores no task or lecture.
+    fn continues_in_data_folder(&self) -> bool {
+        self.is_in_data_folder && matches!(self.activity, UserActivity::Free(_))
+    }
+
+    /// Says how to resume the data folder, the lecture, the course or the quiz, e.g.
+    /// `To continue: raft-play learn`.
     ///
     /// Returns `None` for other activities, and for a lecture that is still at its first slide.
-    fn format_resume_hint(&self) -> Option<String> {
+    fn format_resume_hint<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
+        if self.continues_in_data_folder() {
+            return Some(format!("To continue: {}", self.format_data_folder_command(cx)?));
+        }
+
         if let Some(lecture) = self.activity.ongoing_lecture() {
             let is_at_first_slide = lecture.slide_address().numbers == (1, 1);
             if is_at_first_slide {

@@ -130,7 +130,7 @@ impl Navigator {
 
         let origin = self.undo_screens.last()?.search_origin();
         if origin.is_in_data_folder {
-            return Some("start again with the same --data-dir".to_owned());
+            return self.format_data_folder_command(cx);
         }
         if let Some(lecture) = origin.activity.ongoing_lecture() {
             return Some(lecture.format_resume_command());

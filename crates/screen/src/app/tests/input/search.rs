@@ -182,6 +182,7 @@ fn undo_returns_from_a_result_after_the_commands_given_there() {
 fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.app.navigator.is_in_data_folder = true;
+    keyboard.app.navigator.data_folder = Some("d".into());
 
     for (question, keys) in [
         ("Minority leader", "Enter n"),
@@ -198,7 +199,7 @@ fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
             .app
             .leave()
             .unwrap()
-            .contains("start again with the same --data-dir")
+            .contains("before the search: raft-play --data-dir d\n")
     );
     assert!(keyboard.press("u u u").app.navigator.is_in_data_folder);
 }
