@@ -176,7 +176,7 @@ impl CommandLine {
             Ok(start) => run_screen_or_prompt::<M>(save_store, &self.screen, start, self.screen.is_prompt),
             #[cfg(feature = "tui")]
             Err(suggestion) if suggestion.command == SuggestedCommand::PRINT_LOG && self.file.is_alone => {
-                log_file::print_records(Path::new(&suggestion.file), vtable)
+                log_file::print_records(&suggestion, vtable)
             }
             Err(suggestion) if suggestion.command == SuggestedCommand::OPEN_FOLDER => self
                 .replace_file_with_data_dir(suggestion)?

@@ -307,6 +307,235 @@ fn a_server_whose_files_are_missing_at_the_start_needs_them_or_a_wipe() {
     assert_eq!(desk.state_of_s1(), (Condition::Up, 0));
 }
 
+/// Runs three servers with seed 42 in the data folder `name`.
+fn type_in_data_folder(folder: impl AsRef<Path>, name: &str, lines: &str) -> Ran {
+    let arguments = ["--repl", "--seed", "42", "--nodes", "3", "--data-dir", name];
+    piped(folder, &arguments, lines.replace("; ", "\n"))
+}
+
+/// Copies the files whose names begin with `prefix`.
+fn copy_files(from: &Path, to: &Path, prefix: &str) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        if entry.path().is_file() && entry.file_name().to_str().unwrap().starts_with(prefix) {
+            fs::copy(entry.path(), to.join(entry.file_name())).unwrap();
+        }
+    }
+}
+
+/// Returns a folder with the data folder `old`, as releases up to 0.2.0 wrote it.
+fn folder_without_identity(lines: &str) -> TempDir {
+    let folder = folder_with(&[("old/cluster.ron", "(version:1,nodes:3,is_founding:true)")]);
+    type_in_data_folder(&folder, "old", lines);
+    fs::write(folder.path().join("old/cluster.ron"), "(version:1,nodes:3)").unwrap();
+    folder
+}
+
+#[test]
+fn the_files_of_another_cluster_keep_their_server_down_at_the_start() {
+    let folder = folder_without_identity("write x=7");
+    type_in_data_folder(&folder, "new", "write x=7");
+    type_in_data_folder(&folder, "d", "write x=1");
+    let path = |name: &str| folder.path().join(name);
+    copy_files(&path("d/S1"), &path("backup"), "");
+
+    for (source, target, prefix) in [("new", "d", ""), ("old", "d", "wal-"), ("new", "old", "wal-")] {
+        let (source_folder, target_folder) = (path(source).join("S1"), path(target).join("S1"));
+        copy_files(&source_folder, &target_folder, prefix);
+
+        let ran = type_in_data_folder(
+            &folder,
+            target,
+            "write y=1; undo; write y=2; restart 1; status json",
+        );
+        assert_contains(
+            &ran.out,
+            &["its files in the data folder belong to another cluster"],
+        );
+        assert_contains(&ran.error, &["belong to another cluster"]);
+        assert!(!ran.out.contains("Violated"), "{}", ran.out);
+        assert_eq!(
+            fs::read(source_folder.join(LOG)).unwrap(),
+            fs::read(target_folder.join(LOG)).unwrap()
+        );
+    }
+
+    // The identity stays with a folder that moves, and an older copy of the server has it too.
+    fs::rename(path("d"), path("moved")).unwrap();
+    copy_files(&path("backup"), &path("moved/S1"), "");
+    let ran = type_in_data_folder(&folder, "moved", "wait 1s; read 1 y locally");
+    assert_contains(&ran.out, &["y is 2"]);
+}
+
+#[test]
+fn a_restart_refuses_the_snapshot_of_another_cluster() {
+    let lines = "write x=7; write x=8; write x=9; snapshot 1; wait 100ms";
+    let others = folder_without_identity(lines);
+    type_in_data_folder(&others, "new", lines);
+
+    for new_desk in [Desk::with_data_dir, Desk::with_temporary_files] {
+        let mut desk = new_desk();
+        desk.screen.does("crash 1");
+        for other in ["new/S1", "old/S1"] {
+            copy_files(&others.path().join(other), &desk.path("S1"), "");
+            desk.assert_restart_is_refused("belong to another cluster");
+        }
+    }
+}
+
+#[test]
+fn changed_files_give_the_same_run_in_each_data_folder() {
+    let edits: [fn(&mut Vec<u8>); 6] = [
+        |bytes| bytes.truncate(bytes.len() - 5),
+        |bytes| bytes.truncate(14),
+        |bytes| bytes[0] ^= 1,
+        |bytes| bytes[13] ^= 1,
+        |bytes| bytes[105] ^= 1,
+        |bytes| bytes.fill(0),
+    ];
+    let hashes = [Desk::with_temporary_files(), Desk::with_temporary_files()].map(|mut desk| {
+        desk.screen.does("crash 1");
+        let backup = fs::read(desk.log_path()).unwrap();
+        for edit in edits {
+            fs::write(desk.log_path(), &backup).unwrap();
+            desk.edit_log(edit);
+            desk.screen.does("restart 1").send_command("crash 1");
+        }
+        assert!(!desk.screen.app.cluster().replaced_disks.is_empty());
+        desk.screen.trace_hash()
+    });
+    assert_eq!(hashes[0], hashes[1]);
+}
+
+#[test]
+fn a_folder_moves_to_another_branch_although_a_server_can_not_be_written() {
+    for is_put_back in [true, false] {
+        let mut desk = Desk::with_data_dir();
+        desk.screen.does("crash 1");
+        fs::write(desk.path("S1/notes.txt"), "mine").unwrap();
+        fs::rename(desk.path("S1"), desk.path("aside")).unwrap();
+        fs::write(desk.path("S1"), "").unwrap();
+        for line in ["undo", "write y=2", "wait 200ms"] {
+            desk.screen.send_command(line).app.catch_up();
+        }
+        desk.screen.app.leave().unwrap();
+
+        let Desk { screen, folder } = desk;
+        drop(screen);
+        let path = |name: &str| folder.path().join("d").join(name);
+        if !is_put_back {
+            let ran = type_in_data_folder(&folder, "d", "read 1 y");
+            assert_contains(
+                &(ran.out + &ran.error),
+                &["y is 2", "when you have corrected that"],
+            );
+        }
+        fs::remove_file(path("S1")).unwrap();
+        fs::rename(path("aside"), path("S1")).unwrap();
+
+        assert_contains(&type_in_data_folder(&folder, "d", "read 1 y").out, &["y is 2"]);
+        assert_contains(&run(&folder, "d/S1").out, &["entry 4: y=2"]);
+        assert_eq!(fs::read_to_string(path("S1/notes.txt")).unwrap(), "mine");
+    }
+}
+
+#[test]
+fn a_branch_in_which_a_server_never_started_gets_its_former_files() {
+    let move_away = |data: &Path| fs::rename(data.join("S1"), data.with_file_name("backup")).unwrap();
+    let mut desk = Desk::with_data_dir().reopen(move_away);
+    desk.screen.does("600");
+    fs::rename(desk.folder.path().join("backup"), desk.path("S1")).unwrap();
+    let backup = fs::read(desk.log_path()).unwrap();
+
+    desk.screen
+        .does("restart 1; 300; write y=1; 100; undo; undo; write y=2; 100");
+    assert_eq!(desk.s1().condition, Condition::Down);
+    assert_eq!(fs::read(desk.log_path()).unwrap(), backup);
+}
+
+#[test]
+fn only_the_folder_of_the_cluster_is_locked() {
+    let mut desk = Desk::with_data_dir();
+    desk.screen.does("crash 1");
+    assert!(!desk.path("S1/lock").exists());
+    assert_contains(&run(&desk.folder, "run --data-dir d").error, &["in use"]);
+
+    #[cfg(target_os = "linux")]
+    for descriptor in fs::read_dir("/proc/self/fd").unwrap().flatten() {
+        let open_file = fs::read_link(descriptor.path()).unwrap_or_default();
+        assert!(!open_file.starts_with(desk.path("S1")), "{}", open_file.display());
+    }
+}
+
+/// Windows forbids deleting the folder.
+#[cfg(unix)]
+#[test]
+fn a_cluster_that_has_taken_the_place_of_a_deleted_one_is_left_alone() {
+    let mut desk = Desk::with_data_dir();
+    fs::remove_dir_all(desk.path("")).unwrap();
+    type_in_data_folder(&desk.folder, "d", "write z=1");
+    let log = fs::read(desk.log_path()).unwrap();
+
+    for line in ["write x=3", "wait 100ms", "crash 1", "undo", "write x=4"] {
+        desk.screen.send_command(line).app.catch_up();
+    }
+    desk.screen.app.leave().unwrap();
+    assert_eq!(fs::read(desk.log_path()).unwrap(), log);
+}
+
+#[test]
+fn the_command_after_quitting_continues_in_the_data_folder() {
+    let folder = tempfile::tempdir().unwrap();
+    for lines in ["write x=1; quit", "quit", "write x=2; undo; quit"] {
+        let farewell = type_in_data_folder(&folder, "d", lines).error;
+        assert_eq!(
+            farewell.lines().last(),
+            Some("To continue: raft-play --data-dir d")
+        );
+        assert_eq!(
+            farewell.contains("--load last"),
+            lines.contains("undo"),
+            "{farewell}"
+        );
+    }
+
+    let farewell = type_in_data_folder(&folder, "d", "open figure-8; crash 2; quit").error;
+    assert_contains(
+        &farewell,
+        &["raft-play --data-dir d\n", "To continue: raft-play --load last"],
+    );
+}
+
+#[cfg(unix)]
+#[test]
+fn a_named_pipe_in_a_data_folder_is_never_opened() {
+    let log_name = format!("S1/{LOG}");
+    let cases = [
+        ("cluster.ron", "d --repl"),
+        ("labels.ron", "run --data-dir d"),
+        ("lock", "run --data-dir d"),
+        (&log_name, "run --data-dir d --for 0s"),
+        (&log_name, "d/S1"),
+    ];
+    for (name, command) in cases {
+        let folder = tempfile::tempdir().unwrap();
+        run(&folder, "run --nodes 3 --data-dir d --for 0s");
+        let path = folder.path().join("d").join(name);
+        drop(fs::remove_file(&path));
+        assert!(
+            std::process::Command::new("mkfifo")
+                .arg(&path)
+                .status()
+                .unwrap()
+                .success()
+        );
+
+        let ran = run(&folder, command);
+        let output = (ran.out + &ran.error).replace("a regular file", "a file");
+        assert_contains(&output, &["not a file"]);
+    }
+}
+
 #[test]
 fn the_disk_tab_names_the_folder() {
     let folder = tempfile::tempdir().unwrap();
@@ -354,7 +583,9 @@ fn a_log_is_printed_up_to_its_damage_and_a_folder_opens() {
         &piped(&folder, &["d", "--repl"], "status").out,
         &["Three servers", "1:x=2"],
     );
-    assert_contains(&run(&folder, "d/S1").error, &["folder without a cluster.ron"]);
+    assert_eq!(run(&folder, "d/S1").out, run(&folder, &format!("d/S1/{LOG}")).out);
+    assert_eq!(piped(&folder, &["-"], &bytes).out, whole);
+    assert_contains(&run(&folder, ".").error, &["folder without a cluster.ron"]);
     assert_contains(&run(&folder, "d/S1/newest-segment").error, &["has no records"]);
     assert_contains(&run(&folder, "run d").error, &["raft-play --data-dir d"]);
 }
@@ -511,7 +742,6 @@ fn a_task_allows_a_wipe_only_if_it_names_it() {
 fn change_files(random: &mut Random, server_folder: &Path, copies: &mut Vec<(PathBuf, Vec<u8>)>) {
     let files = fs::read_dir(server_folder).into_iter().flatten();
     let mut paths: Vec<PathBuf> = files.map(|file| file.unwrap().path()).collect();
-    paths.retain(|path| !path.ends_with("lock"));
     paths.sort();
     if paths.is_empty() {
         return;

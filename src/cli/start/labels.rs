@@ -29,6 +29,10 @@ pub(crate) fn read_labels(folder: &Path) -> Result<Option<LogTableLabels>, CliEr
             path.display()
         ))
     };
+    // Reading a pipe or a device might never end.
+    if !path.is_file() {
+        return Err(invalid_file("it is not a file".to_owned()));
+    }
     let text = read_text(&path, BYTES_MAX).map_err(|error| invalid_file(error.to_string()))?;
     let labels = save::ron_options()
         .from_str(&text)

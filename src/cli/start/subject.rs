@@ -3,15 +3,15 @@
 //! Built-in names mean the same as after `open` on the screen. But only the command line detects
 //! the [`FileKind`] of every file.
 
-use std::fs::File;
-use std::io::Read as _;
+use std::fs::{self, File};
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use raft_play_files::language::LineReading;
 use raft_play_files::recording;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
-use raft_play_files::save::text::{STDIN, read_text};
+use raft_play_files::save::text::{STDIN, read_text, text_of};
 use raft_play_files::save::{SaveError, SaveFolders, SavedRun, shipped_text};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
@@ -23,7 +23,7 @@ use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::{
     ParsedCommandScript, has_markdown_extension, lecture_names, pack_lecture,
 };
-use raft_server::storage::wal::LogFileKind;
+use raft_server::storage::wal::{LogFileKind, SegmentNumber};
 use raft_simulator::playground::is_data_dir;
 
 use super::kind::{FileKind, contains_share_code};
@@ -72,6 +72,12 @@ pub(crate) struct SuggestedCommand {
     pub(crate) command: &'static str,
     /// The kind of the file with its article, e.g. `an experiment`.
     description: &'static str,
+    /// The content of a server's log that came through a pipe, which can be read only once.
+    #[cfg_attr(
+        not(feature = "tui"),
+        expect(dead_code, reason = "only the screen's crate can print a log")
+    )]
+    pub(crate) piped_log: Option<Vec<u8>>,
 }
 
 impl SuggestedCommand {
@@ -79,6 +85,19 @@ impl SuggestedCommand {
     pub(crate) const PRINT_LOG: &str = "";
     /// The `command` for a data folder.
     pub(crate) const OPEN_FOLDER: &str = "--data-dir";
+
+    /// Returns the paths of the files `wal-*.log` in a server's folder, oldest first.
+    pub(crate) fn list_log_segments(folder: &Path) -> io::Result<Vec<PathBuf>> {
+        let mut segments = Vec::new();
+        for entry in fs::read_dir(folder)? {
+            let entry = entry?;
+            if SegmentNumber::from_file_name(&entry.file_name().to_string_lossy()).is_some() {
+                segments.push(entry.path());
+            }
+        }
+        segments.sort();
+        Ok(segments)
+    }
 }
 
 impl From<SuggestedCommand> for CliError {
@@ -163,8 +182,13 @@ fn resolve_log_file(name: &str) -> Result<Option<ResolvedFileArgument>, CliError
         return Ok(None);
     }
 
-    let file_name = path.file_name().unwrap_or_default().to_string_lossy();
-    match LogFileKind::detect(&file_name, &prefix) {
+    resolve_log_bytes(name, &prefix)
+}
+
+/// Like [`resolve_log_file`], for a file that begins with `prefix`.
+fn resolve_log_bytes(name: &str, prefix: &[u8]) -> Result<Option<ResolvedFileArgument>, CliError> {
+    let file_name = Path::new(name).file_name().unwrap_or_default().to_string_lossy();
+    match LogFileKind::detect(&file_name, prefix) {
         Some(LogFileKind::Segment) => Ok(Some(suggest(
             name.to_owned(),
             SuggestedCommand::PRINT_LOG,
@@ -187,9 +211,16 @@ fn resolve_folder(name: &str) -> Result<ResolvedFileArgument, CliError> {
             "a data folder",
         ));
     }
+    if SuggestedCommand::list_log_segments(Path::new(name)).is_ok_and(|segments| !segments.is_empty()) {
+        return Ok(suggest(
+            name.to_owned(),
+            SuggestedCommand::PRINT_LOG,
+            "a server's log",
+        ));
+    }
     Err(CliError::Usage(format!(
-        "{} is a folder without a cluster.ron. Name the data folder of a whole cluster, or a file, such as a \
-         server's wal-0000000001.log",
+        "{} is a folder without a cluster.ron or a server's log. Name a file, the data folder of a cluster, or \
+         the folder of one of its servers",
         neutralised(name)
     )))
 }
@@ -200,6 +231,7 @@ fn suggest(file: String, command: &'static str, description: &'static str) -> Re
         file,
         command,
         description,
+        piped_log: None,
     })
 }
 
@@ -231,7 +263,17 @@ pub(super) fn warning_about_lecture(save_folders: &SaveFolders, name: &str) -> O
 /// Reads standard input or a named pipe. It can be read only once, so the result holds its
 /// contents.
 fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let text = save_folders.read_piped_save_text(name)?;
+    let bytes = save_folders.read_piped_bytes(name)?;
+    if let Some(ResolvedFileArgument::OtherCommand(log)) = resolve_log_bytes(name, &bytes)? {
+        return Ok(ResolvedFileArgument::OtherCommand(SuggestedCommand {
+            piped_log: Some(bytes),
+            ..log
+        }));
+    }
+    let text = text_of(&bytes).map_err(|source| SaveError::Text {
+        path: name.into(),
+        source,
+    })?;
 
     let subject = match FileKind::detect(save_folders, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),

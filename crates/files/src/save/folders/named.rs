@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use super::{SaveFolders, is_automatic, is_path, read_save_text, shipped_text};
+use super::{SaveFolders, is_automatic, is_path, shipped_text};
+use crate::save::text::{TextError, read_bytes};
 use crate::save::{SaveError, SavedRun};
 
 impl SaveFolders {
@@ -18,15 +19,24 @@ impl SaveFolders {
         Err(self.build_unknown_save_error(name, extra_suggestions))
     }
 
-    /// Parses the result of [`Self::read_piped_save_text`] as a save.
+    /// Parses the text of [`Self::read_piped_bytes`] as a save.
     pub fn parse_piped_save(&self, text: &str, name: &str) -> Result<SavedRun, SaveError> {
         SavedRun::parse_without_size_limit(text, name, self.machine_vtable)
     }
 
-    /// Reads the text at `path`, within the size limit for saves.
+    /// Reads the bytes at `path`, within the size limit for saves.
     ///
-    /// A pipe can be read only once. So callers keep the text, and pass it to [`Self::parse_piped_save`].
-    pub fn read_piped_save_text(&self, path: &str) -> Result<String, SaveError> {
-        read_save_text(Path::new(path), self.bytes_max)
+    /// A pipe can be read only once. So callers keep its text, and pass it to [`Self::parse_piped_save`].
+    pub fn read_piped_bytes(&self, path: &str) -> Result<Vec<u8>, SaveError> {
+        read_bytes(Path::new(path), self.bytes_max).map_err(|source| match source {
+            TextError::TooLarge { most } => SaveError::TooLarge {
+                name: path.to_owned(),
+                most,
+            },
+            source => SaveError::Text {
+                path: path.into(),
+                source,
+            },
+        })
     }
 }
