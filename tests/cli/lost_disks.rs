@@ -424,7 +424,7 @@ fn a_folder_moves_to_another_branch_although_a_server_can_not_be_written() {
         drop(screen);
         let path = |name: &str| folder.path().join("d").join(name);
         if !is_put_back {
-            let ran = type_in_data_folder(&folder, "d", "read 1 y");
+            let ran = type_in_data_folder(&folder, "d", "read y");
             assert_contains(
                 &(ran.out + &ran.error),
                 &["y is 2", "when you have corrected that"],
@@ -433,7 +433,7 @@ fn a_folder_moves_to_another_branch_although_a_server_can_not_be_written() {
         fs::remove_file(path("S1")).unwrap();
         fs::rename(path("aside"), path("S1")).unwrap();
 
-        assert_contains(&type_in_data_folder(&folder, "d", "read 1 y").out, &["y is 2"]);
+        assert_contains(&type_in_data_folder(&folder, "d", "read y").out, &["y is 2"]);
         assert_contains(&run(&folder, "d/S1").out, &["entry 4: y=2"]);
         assert_eq!(fs::read_to_string(path("S1/notes.txt")).unwrap(), "mine");
     }

@@ -42,7 +42,13 @@ impl ServerFolder {
 
     /// Opens the folder for writing, and creates it if it is missing.
     fn open(&self) -> io::Result<RealDisk> {
-        self.data_dir.open_subdirectory(&self.name)
+        let opened = self.data_dir.open_subdirectory(&self.name);
+        opened.map_err(|error| match error.kind() {
+            io::ErrorKind::AlreadyExists => {
+                io::Error::new(io::ErrorKind::NotADirectory, "it is not a folder")
+            }
+            _ => error,
+        })
     }
 
     /// Returns the name and the length of each of the log's files.

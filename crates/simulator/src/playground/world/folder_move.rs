@@ -130,7 +130,7 @@ impl<M: Inspect + Default> World<M> {
         if !folder_move.is_failure_reported {
             folder_move.is_failure_reported = true;
             self.mirror_errors.push(format!(
-                "{error}. The files in the data directory follow again when you have corrected that"
+                "{error}. The servers' files are written again when you have corrected that"
             ));
         }
         self.unfinished_move = Some(folder_move);
