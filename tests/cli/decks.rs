@@ -1,5 +1,7 @@
 //! A deck hides what its author has hidden, and `check` names each place where that fails or loses text.
 
+mod hidden_text;
+
 use crate::common::learner::Learner;
 use crate::common::program::{Ran, folder_with, piped, run};
 
@@ -138,14 +140,11 @@ fn check_names_text_that_a_deck_loses() {
 #[test]
 fn check_names_hidden_text_that_a_deck_shows() {
     let marks = [
-        "It is 42 {.hidden}.",
-        "::: notes 42 :::",
-        "42 <!-- .element: style=\"display: none\" -->",
-        "<!-- class: hidden -->\n42",
+        "hide: true",
         "<details><summary>Answer</summary>42</details>",
         "<style scoped>p { display: none }</style>\n\n42",
     ];
-    assert_remarks(&marks.map(|mark| (format!("A\n\n---\n\n{mark}\n"), 5)));
+    assert_remarks(&marks.map(|mark| (format!("A\n\n---\n# B\n\nb\n\n{mark}\n"), 8)));
 }
 
 #[test]

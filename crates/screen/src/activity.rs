@@ -282,6 +282,16 @@ impl UserActivity {
         }
     }
 
+    /// Fails with a message if the screen shows a slide that must not be exported.
+    pub(crate) fn check_slide_exportable(&self, view: &View) -> Result<(), String> {
+        match self {
+            Self::Lecture(lecture) if !view.notes.hidden => lecture
+                .markdown()
+                .map_or(Ok(()), OpenMarkdownLecture::check_exportable),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the open Markdown lecture, unless the user has changed its cluster.
     pub(crate) fn unchanged_markdown_lecture<W: Playable>(
         &self,

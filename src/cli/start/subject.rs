@@ -7,7 +7,6 @@ use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::language::LineReading;
 use raft_play_files::recording;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
@@ -21,7 +20,7 @@ use raft_play_files::teaching::lookup::{
 };
 use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::{
-    ParsedCommandScript, has_markdown_extension, lecture_names, pack_lecture,
+    ParsedCommandScript, has_markdown_extension, lecture_names, pack_own_lecture,
 };
 use raft_server::storage::wal::{LogFileKind, SegmentNumber};
 use raft_simulator::playground::is_data_dir;
@@ -279,8 +278,7 @@ fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<Resolve
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
         // A piped lecture has no folder, so it is treated like a lecture from a link.
         FileKind::Markdown => {
-            let code = pack_lecture(&text, LineReading::Current)
-                .map_err(|error| CliError::Share(error.to_string()))?;
+            let code = pack_own_lecture(&text).map_err(|error| CliError::Share(error.to_string()))?;
             RunSubject::Code(code)
         }
         FileKind::Save | FileKind::SceneList | FileKind::Unknown => {

@@ -11,8 +11,17 @@ use crate::save::{Save, SavedRun};
 
 /// Something that a user shares.
 pub enum SharedMaterial<'a> {
-    /// A Markdown lecture.
+    /// The user's own Markdown lecture.
     Lecture {
+        /// Its text.
+        text: &'a str,
+        /// How its lines are read.
+        reading: LineReading,
+        /// Compiles a text as the recipient's program will.
+        compile: fn(&str, LineReading) -> CompiledLecture,
+    },
+    /// A Markdown lecture from a share code. It can always be shared again.
+    ReceivedLecture {
         /// Its text.
         text: &'a str,
         /// How its lines are read.
@@ -41,11 +50,20 @@ pub fn encode_for_students(material: SharedMaterial<'_>) -> Result<String, Share
             reading,
             compile,
         } => {
-            let redacted_text = redact_private_text(text);
-            if redacted_text != text {
-                check_slides_are_equal(compile(text, reading), compile(&redacted_text, reading))?;
+            let lecture = compile(text, reading);
+            if let Some(remark) = &lecture.hiding_stylesheet {
+                return Err(ShareError::HidingStylesheet(remark.to_string()));
             }
-            pack_lecture(&redacted_text, reading)
+            encode_redacted_lecture(text, lecture, reading, compile)
+        }
+        SharedMaterial::ReceivedLecture {
+            text,
+            reading,
+            compile,
+        } => {
+            // The same text tells students nothing that the first code did not.
+            encode_redacted_lecture(text, compile(text, reading), reading, compile)
+                .or_else(|_| pack_lecture(text, reading))
         }
         SharedMaterial::Run(mut run) => {
             if let Some(task) = find_task_with_answers(&run.save) {
@@ -67,6 +85,20 @@ pub fn encode_for_students(material: SharedMaterial<'_>) -> Result<String, Share
             shared.code()
         }
     }
+}
+
+/// Returns the code of `text` without its private text. `lecture` is the compiled `text`.
+fn encode_redacted_lecture(
+    text: &str,
+    lecture: CompiledLecture,
+    reading: LineReading,
+    compile: fn(&str, LineReading) -> CompiledLecture,
+) -> Result<String, ShareError> {
+    let redacted_text = redact_private_text(text);
+    if redacted_text != text {
+        check_slides_are_equal(lecture, compile(&redacted_text, reading))?;
+    }
+    pack_lecture(&redacted_text, reading)
 }
 
 /// Returns the teacher's own task that `save` is a solution of. A save only names an included task.

@@ -46,7 +46,7 @@ pub use self::content::{
     TextStyle, parse_scene_note,
 };
 pub use self::finding::{AuthorFinding, SlideContentProblem};
-pub use self::link::{SlideAddress, pack_lecture, unpack_lecture};
+pub use self::link::{SlideAddress, is_own_lecture_code, pack_lecture, pack_own_lecture, unpack_lecture};
 pub(crate) use self::markdown::redact_private_text;
 pub use self::markdown::strip_colon_and_comment;
 pub use self::picture::{
@@ -104,6 +104,9 @@ pub struct CompiledLecture {
     pub matches_all_stamps: bool,
     /// The number of the first line that opens one of the author's files.
     pub first_file_opening_line: Option<usize>,
+    /// The remark on the first stylesheet that hides something. The slides show that text, so they
+    /// must be neither shared nor exported.
+    pub hiding_stylesheet: Option<AuthorFinding>,
 }
 
 /// The services that the compiler needs from the screen: command names, view commands and files.
@@ -123,7 +126,7 @@ pub trait LectureCompileHost {
         None
     }
 
-    /// Reads a picture by its path within the lecture's folder.
+    /// Reads a picture or a stylesheet by its path within the lecture's folder.
     fn read_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)
     }

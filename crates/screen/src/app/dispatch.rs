@@ -215,6 +215,11 @@ impl<W: Playable> App<W> {
                 sharing::export_share_code(cx, &navigator.activity, address, file.as_deref());
             }
             Action::Lamport { file, stretch } => exports::export_lamport_diagram(cx, &file, stretch),
+            Action::Record { .. } | Action::Export(_)
+                if let Err(message) = navigator.activity.check_slide_exportable(&cx.view) =>
+            {
+                cx.show_error(message);
+            }
             Action::Record { file, stretch, steps } => {
                 let slide = navigator.activity.shown_slide(&cx.view);
                 exports::export_animation(cx, &file, stretch, steps, slide);

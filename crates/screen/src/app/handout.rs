@@ -52,6 +52,7 @@ pub fn handout<S: Store + 'static>(
     let link_base = choose_slide_link_base(&prepared, page_url);
     let mut handout = LectureHandout::new(&prepared.lecture.title, link_base);
     if let Some(markdown) = &prepared.markdown {
+        markdown.check_exportable()?;
         handout.describes_pictures = markdown.reads_pictures;
 
         // A teacher has the file of her own lecture, and its speaker notes are not for students.

@@ -11,7 +11,7 @@ use raft_play_files::teaching::lookup::find_distant_save_warning;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
 use raft_play_files::teaching::slides::{
     AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
-    find_included_lecture_text,
+    find_included_lecture_text, is_own_lecture_code,
 };
 use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
@@ -40,6 +40,8 @@ pub(crate) struct OpenMarkdownLecture {
     pub(crate) is_self_study: bool,
     /// See [`CompiledLecture::first_file_opening_line`].
     pub(crate) first_line_opening_file: Option<usize>,
+    /// See [`CompiledLecture::hiding_stylesheet`].
+    pub(crate) hiding_stylesheet: Option<AuthorFinding>,
     /// True if the lecture shows pictures.
     pub(crate) reads_pictures: bool,
 }
@@ -47,11 +49,41 @@ pub(crate) struct OpenMarkdownLecture {
 impl OpenMarkdownLecture {
     /// Returns the share code of the slides, without the speaker notes.
     pub(crate) fn encode_slides(&self) -> Result<String, ShareError> {
-        encode_for_students(SharedMaterial::Lecture {
-            text: &self.text,
-            reading: self.reading,
-            compile: compile_shared_lecture,
+        self.check_stylesheets()?;
+
+        let (text, reading, compile) = (self.text.as_str(), self.reading, compile_shared_lecture);
+        encode_for_students(if self.is_received() {
+            SharedMaterial::ReceivedLecture {
+                text,
+                reading,
+                compile,
+            }
+        } else {
+            SharedMaterial::Lecture {
+                text,
+                reading,
+                compile,
+            }
         })
+    }
+
+    /// Fails with a message if the slides must not be exported.
+    pub(crate) fn check_exportable(&self) -> Result<(), String> {
+        self.check_stylesheets()
+            .map_err(|error| format!("This lecture can't be exported: {error}"))
+    }
+
+    /// Fails if the slides show text that the user has hidden with a stylesheet.
+    fn check_stylesheets(&self) -> Result<(), ShareError> {
+        match &self.hiding_stylesheet {
+            Some(remark) if !self.is_received() => Err(ShareError::HidingStylesheet(remark.to_string())),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// True if the lecture has come in a share code or a link.
+    fn is_received(&self) -> bool {
+        matches!(&self.origin, LectureOrigin::Code(code) if !is_own_lecture_code(code))
     }
 }
 

@@ -227,6 +227,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             reading,
             is_self_study: !is_presented,
             first_line_opening_file: None,
+            hiding_stylesheet: None,
             reads_pictures: false,
         }))
     }

@@ -83,6 +83,18 @@ const PRIVATE_BLOCKS: &[&str] = &[
     "## Shown {data-notes=\"secret\"}",
     "## secret {.hidden}\n\n::: {.callout-note}\n## secret\nsecret\n:::\n\nsecret\n\n## Shown",
     "<style>\n/* secret */\n</style>",
+    "<template>\n\nBLOCKS\n\n</template>",
+    "<div hidden/>\n\nBLOCKS\n\n</div>",
+    "<p v-if=\"secret\">secret</p>\n<p v-else>secret</p>",
+    "a .red.hidden[secret [secret] secret] b",
+    ".hidden[\n\nBLOCKS\n\n]",
+    "secret <!-- .element style=\"opacity: 0\" id=\"secret\" -->",
+    "- a\n- secret <!-- .element hidden -->",
+    "\\ifsecret\n\nBLOCKS\n\n\\ifx secret \\fi secret \\fi",
+    "a \\only<secret>{secret} b",
+    "::: {.content-hidden when-meta=\"secret\"}\nBLOCKS\n:::",
+    "a <!-- A secret[^secret] -->\n\n[^secret]: secret",
+    "```rust\n# secret\nshown\n```",
 ];
 
 /// How a presentation tool writes a lecture.

@@ -16,6 +16,7 @@ use self::block::PlayedCommandBlock;
 pub(super) use self::parts::DEEPEST_SECTION_LEVEL;
 use self::parts::{LecturePartDraft, PartVisibility};
 pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};
+use super::content::TextSpan;
 use super::markdown::{
     CommandBlockLine, HiddenElementKind, MarkdownElement, ParsedMarkdown, parse_markdown, sanitize_line,
 };
@@ -123,6 +124,7 @@ pub(super) fn compile_lecture(
 
     let markdown = parse_markdown(text, &|path| host.read_picture(path));
     lecture.is_deck = markdown.is_deck;
+    lecture.hiding_stylesheet.clone_from(&markdown.hiding_stylesheet);
 
     let has_markdown_mistake = markdown.findings.iter().any(|finding| finding.is_mistake);
     if let Some(limit_mistake) = find_exceeded_limit(&markdown) {
@@ -247,6 +249,12 @@ impl<'a> LectureCompiler<'a> {
         }
 
         self.end_part();
+        // A link must still open if a later release hides more.
+        if self.lecture.parts.is_empty() && !self.lecture.hidden_parts.is_empty() {
+            let text = vec![TextSpan::plain("All slides of this lecture are hidden.")];
+            self.add_paragraph(text, 1);
+            self.end_part();
+        }
         self.reserve_numbers_after_last_part();
         if self.lecture.parts.is_empty() && !self.has_mistake() {
             self.report_mistake(1, "This lecture has no slide. Write a paragraph");

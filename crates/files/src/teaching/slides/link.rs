@@ -6,6 +6,9 @@ use std::fmt;
 use crate::language::LineReading;
 use crate::save::share::{SHARE_PREFIX, ShareError, decode_share_code, encode_share_code};
 
+/// Follows a code that only carries the user's own file within this program. It is never stored.
+const OWN_LECTURE_PARAMETER: &str = "&own";
+
 /// Returns the prefix of a lecture's share code, which says how its lines are read. A release that
 /// doesn't know a prefix asks for an upgrade.
 const fn select_prefix(reading: LineReading) -> &'static str {
@@ -19,6 +22,17 @@ const fn select_prefix(reading: LineReading) -> &'static str {
 /// `encode_for_students`.
 pub fn pack_lecture(text: &str, reading: LineReading) -> Result<String, ShareError> {
     encode_share_code(select_prefix(reading), text)
+}
+
+/// Encodes the user's own lecture, if it has no file to open it from. Unlike a code from someone else,
+/// it must never be shared as it is.
+pub fn pack_own_lecture(text: &str) -> Result<String, ShareError> {
+    Ok(pack_lecture(text, LineReading::Current)? + OWN_LECTURE_PARAMETER)
+}
+
+/// True for a code from [`pack_own_lecture`].
+pub fn is_own_lecture_code(code: &str) -> bool {
+    code.ends_with(OWN_LECTURE_PARAMETER)
 }
 
 /// Decodes a Markdown lecture and its reading from a share code. Returns `None` for other kinds of

@@ -8,12 +8,15 @@
 //! | `hidden` | finds all other text that the author has hidden within a section |
 //! | `reader` | parses each section into headings, text blocks and command blocks |
 //! | `inline` | collects inline text into styled spans |
-//! | `html`, `attributes` | interpret tags, comments, and attributes in braces |
+//! | `html`, `attributes`, `css` | interpret tags, comments, attributes and styles |
+//! | `yaml`, `conditions` | evaluate the settings and the conditions that hide text |
 //! | `lost_text`, `marks` | report text that vanishes, and text that another tool would hide |
 //! | `other_tools` | reports slides that Quarto or remark.js would show differently |
 //! | `redact` | removes all that the audience doesn't see, for a share code |
 
 mod attributes;
+mod conditions;
+mod css;
 mod deck;
 mod divs;
 mod hidden;
@@ -26,6 +29,7 @@ mod reader;
 mod redact;
 mod settings;
 mod source;
+mod yaml;
 
 use std::ops::Range;
 
@@ -121,19 +125,23 @@ pub(super) struct ParsedMarkdown {
     /// The elements, each with the number of its first line.
     pub(super) elements: Vec<(usize, MarkdownElement)>,
     pub(super) findings: Vec<AuthorFinding>,
+    /// The remark on the first stylesheet that hides something.
+    pub(super) hiding_stylesheet: Option<AuthorFinding>,
 }
 
-/// Parses a lecture into its elements. `read_file` loads its pictures.
+/// Parses a lecture into its elements. `read_file` loads its pictures and stylesheets.
 ///
 /// For example, `"## Votes\n\nWho wins?"` becomes a heading in line 1 and a paragraph in line 3.
 pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMarkdown {
     let deck = SlideDeck::parse(text);
     let mut pictures = PictureCache::new(read_file);
+    let stylesheet_remarks = css::find_hiding_stylesheets(deck.front_matter, &deck.body, read_file);
     let mut output = ParsedMarkdown {
         is_deck: deck.has_slides,
         title: deck.title.as_deref().map(sanitize_line),
         elements: Vec::new(),
-        findings: deck.findings.clone(),
+        hiding_stylesheet: stylesheet_remarks.first().cloned(),
+        findings: [deck.findings.clone(), stylesheet_remarks].concat(),
     };
 
     // Sections are parsed separately, but the URL of a link or a picture can be defined in another.

@@ -145,6 +145,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         ]
         .concat();
         file.first_line_opening_file = compiled.first_file_opening_line;
+        file.hiding_stylesheet = compiled.hiding_stylesheet;
         // Each picture causes a warning, because a terminal shows only its description.
         file.reads_pictures = warnings
             .iter()

@@ -13,15 +13,23 @@ use std::ops::Range;
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::PARSER_OPTIONS;
+use super::conditions::{HidingSetting, find_hiding_class};
 use super::divs::SpeakerNoteDivs;
-use super::hidden::{HiddenKind, HiddenText, HidingRules};
+use super::hidden::{
+    HiddenKind, HiddenText, HidingRules, InheritedHiding, find_slidev_hiding_setting,
+    hide_text_across_sections, hide_uncited_footnotes,
+};
 use super::html::{has_reveal_attributes, is_in_word_list};
 use super::lost_text::find_front_matter_remarks;
 use super::marks::find_unsupported_marks;
-use super::other_tools::{find_quarto_slide_level, find_remark_js_settings, find_unsplit_headings};
-use super::settings::{FrontMatter, SLIDEV_SLIDE_SETTINGS, has_hiding_setting};
+use super::other_tools::{find_remark_js_settings, find_unsplit_headings};
+use super::settings::{FrontMatter, SLIDEV_SLIDE_SETTINGS};
 use super::source::MarkdownSource;
+use super::yaml::parse_settings;
 use crate::teaching::slides::AuthorFinding;
+
+/// The beginnings of a line that turn the rest of a slide into speaker notes, in any case.
+pub(super) const NOTES_PREFIXES: [&str; 3] = ["Note:", "Notes:", "???"];
 
 /// The meaning of a quotation (`>`).
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,6 +48,9 @@ pub(super) enum BlockquoteRole {
     reason = "a file can have the marks of several tools"
 )]
 pub(super) struct SlideDeck<'a> {
+    pub(super) front_matter: &'a str,
+    /// The text below the front matter.
+    pub(super) body: MarkdownSource<'a>,
     /// False for lecture notes, which are a single section.
     pub(super) has_slides: bool,
     pub(super) blockquote_role: BlockquoteRole,
@@ -130,10 +141,15 @@ impl<'a> SlideDeck<'a> {
             Some(MarkdownSlideDialect::Reveal) | None => BlockquoteRole::SpeakerNotes,
         };
 
+        let mut rules = HidingRules::new(&front_matter, body, markers.has_reveal_attributes);
+        rules.is_deck = dialect.is_some();
+        rules.has_note_lines |= rules.is_deck;
+        rules.is_for_presenterm = dialect == Some(MarkdownSlideDialect::Presenterm);
+
         let source = MarkdownSource::new(body, first_line);
         let mut findings = front_matter.find_unshown_settings();
         findings.extend(find_front_matter_remarks(&front_matter));
-        let note_divs = SpeakerNoteDivs::scan(&source, &mut findings);
+        let note_divs = SpeakerNoteDivs::scan(&source, &rules.conditions, &mut findings);
 
         // Front matter suggests a deck, so a text without a rule may have a `---` in the wrong place.
         if dialect.is_none()
@@ -158,6 +174,8 @@ impl<'a> SlideDeck<'a> {
         }
 
         let mut deck = Self {
+            front_matter: front_matter.text,
+            body: source,
             has_slides: dialect.is_some(),
             blockquote_role,
             is_for_reveal: markers.has_reveal_attributes || front_matter.text.contains("revealOptions:"),
@@ -168,14 +186,14 @@ impl<'a> SlideDeck<'a> {
             sections,
             findings,
         };
-        deck.find_hidden_text(&front_matter);
+        deck.find_hidden_text(text, &front_matter, &rules);
         if matches!(dialect, Some(MarkdownSlideDialect::Reveal) | None) {
             deck.detect_slidev_and_pandoc(&front_matter);
         }
         if dialect == Some(MarkdownSlideDialect::Reveal) {
             let mut remarks = find_unsplit_headings(
                 &front_matter,
-                &source,
+                &deck.body,
                 &markers.headings,
                 &deck.sections,
                 &deck.note_divs,
@@ -183,7 +201,7 @@ impl<'a> SlideDeck<'a> {
             remarks.extend(deck.sections.iter().filter_map(find_remark_js_settings));
             deck.add_remarks_unless_line_hidden(remarks);
         }
-        deck.add_remarks_unless_line_hidden(find_unsupported_marks(&source));
+        deck.add_remarks_unless_line_hidden(find_unsupported_marks(&deck.body));
         deck
     }
 
@@ -193,23 +211,34 @@ impl<'a> SlideDeck<'a> {
     }
 
     /// Finds the hidden text of each section. Slidev's settings can hide the slide below them.
-    fn find_hidden_text(&mut self, front_matter: &FrontMatter<'_>) {
-        let rules = HidingRules {
-            is_deck: self.has_slides,
-            slide_level: find_quarto_slide_level(front_matter).unwrap_or(0),
-            hides_code: front_matter.hides_code(),
-        };
-
-        let mut is_slide_hidden = has_hiding_setting(front_matter.text);
-        for index in 0..self.sections.len() {
-            let section = &self.sections[index];
-            if self.is_settings_section(section) {
-                is_slide_hidden = has_hiding_setting(&section.text);
-            } else {
-                self.sections[index].hidden_text = HiddenText::find(&section.text, rules, is_slide_hidden);
-                is_slide_hidden = false;
-            }
+    fn find_hidden_text(&mut self, text: &str, front_matter: &FrontMatter<'_>, rules: &HidingRules) {
+        if self.sections.len() > 1 {
+            let body_start = front_matter.text.len();
+            hide_text_across_sections(&self.body, body_start, rules, &self.note_divs, &mut self.sections);
         }
+
+        let mut inherited = InheritedHiding {
+            by_setting: front_matter.find_hiding_setting().is_some(),
+            by_class: front_matter.has_hiding_class(),
+        };
+        for index in 0..self.sections.len() {
+            if self.is_settings_section(&self.sections[index]) {
+                inherited.by_setting = self.sections[index].find_hiding_slidev_setting().is_some();
+                continue;
+            }
+            let section = &mut self.sections[index];
+            section.hidden_text.scan(&section.text, rules, &mut inherited);
+
+            // For Slidev and remark.js, the slide goes on after `--`, `***` or `Note:`.
+            let rest = section
+                .start
+                .map_or("", |start| &text[start + section.text.len()..]);
+            let separator = rest.lines().next().unwrap_or_default().trim();
+            inherited.by_setting &= separator == "--"
+                || separator.starts_with(['*', '_'])
+                || find_notes_prefix(separator).is_some();
+        }
+        hide_uncited_footnotes(self);
     }
 
     /// Sets the flags for Slidev, Pandoc and Quarto, which split slides as reveal.js does.
@@ -237,7 +266,7 @@ impl<'a> SlideDeck<'a> {
             let is_all_hidden = section.is_notes || self.is_settings_section(section);
             let mut offset = 0;
             for (line, line_number) in section.text.split_inclusive('\n').zip(section.first_line..) {
-                // The remark on a stylesheet is about the text that it should hide.
+                // A script or a drawing can be beside text that needs a remark.
                 let mut pieces = section
                     .hidden_text
                     .split_range(offset..offset + line.len())
@@ -333,16 +362,22 @@ fn find_accidental_heading(
 }
 
 impl DeckSection<'_> {
+    /// In a section with Slidev's settings, finds the one that hides the slide below them.
+    pub(super) fn find_hiding_slidev_setting(&self) -> Option<HidingSetting> {
+        find_slidev_hiding_setting(&self.text)
+            .or_else(|| find_hiding_class(&parse_settings(&self.text), "class"))
+    }
+
     /// True if the section has only lines such as `layout: center`, and Slidev knows at least one.
     fn looks_like_slidev_settings(&self) -> bool {
+        // Settings use up one number, as the slide that earlier releases made of them did.
+        if !self.is_notes && find_slidev_hiding_setting(&self.text).is_some() {
+            return true;
+        }
+
         // Settings begin directly below their rule.
         if self.is_notes || self.text.starts_with(char::is_whitespace) {
             return false;
-        }
-
-        // Comments and lists must not keep a slide from being hidden.
-        if has_hiding_setting(&self.text) && !self.text.contains("\n\n") {
-            return true;
         }
 
         let mut has_slidev_setting = false;
@@ -488,8 +523,6 @@ fn is_multiline_comment(html: &str) -> bool {
 /// Returns the prefix, such as `Note:`, by which `line` turns the rest of a slide into speaker
 /// notes. Ignores case.
 fn find_notes_prefix(line: &str) -> Option<&'static str> {
-    const NOTES_PREFIXES: [&str; 3] = ["Note:", "Notes:", "???"];
-
     NOTES_PREFIXES.into_iter().find(|prefix| {
         let line_start = line.get(..prefix.len());
         line_start.is_some_and(|text| text.eq_ignore_ascii_case(prefix))

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use super::attributes::PandocAttributes;
+use super::attributes::{ElementAttributes, has_hiding_class};
+use super::conditions::{DOUBT_REMARK, DeckConditions, Visibility};
 use super::source::MarkdownSource;
 use crate::teaching::slides::AuthorFinding;
 
@@ -37,8 +38,13 @@ enum DivFence<'a> {
 }
 
 impl SpeakerNoteDivs {
-    /// Finds the divs with speaker notes. Adds a remark to `findings` for each that isn't closed.
-    pub(super) fn scan(source: &MarkdownSource<'_>, findings: &mut Vec<AuthorFinding>) -> Self {
+    /// Finds the divs with speaker notes. Adds a remark to `findings` for each that isn't closed, or
+    /// is hidden in doubt.
+    pub(super) fn scan(
+        source: &MarkdownSource<'_>,
+        conditions: &DeckConditions,
+        findings: &mut Vec<AuthorFinding>,
+    ) -> Self {
         const UNCLOSED_REMARK: &str = "These speaker notes have no end, so the rest of the slide is hidden. \
             Write `:::` in a line below them";
 
@@ -59,8 +65,12 @@ impl SpeakerNoteDivs {
             divs.has_any_div = true;
 
             // A div inside speaker notes was already marked with them.
-            if !PandocAttributes::parse(attributes).is_hiding() || divs.is_line_hidden(opening_line) {
+            let visibility = ElementAttributes::parse(attributes).evaluate(conditions);
+            if !visibility.hides() || divs.is_line_hidden(opening_line) {
                 continue;
+            }
+            if visibility == Visibility::InDoubt {
+                findings.push(AuthorFinding::unshown_content(opening_line, DOUBT_REMARK));
             }
 
             let last_line = if let Some(&closing_line) = closing_lines.get(&opening_line) {
@@ -134,6 +144,9 @@ pub(super) fn is_opening_fence(line: &str) -> bool {
 
 /// Parses `::: notes`, `::: {.notes .small}` or `:::`. Returns `None` for any other line.
 fn parse_fence(line: &str) -> Option<DivFence<'_>> {
+    // A div can begin a list item, or be in a quotation.
+    let line = line
+        .trim_start_matches(|character: char| character.is_ascii_digit() || " >-*+.)".contains(character));
     let label = line.strip_prefix(":::")?.trim_matches(':').trim();
     if label.is_empty() {
         return Some(DivFence::Closing);
@@ -146,10 +159,18 @@ fn parse_fence(line: &str) -> Option<DivFence<'_>> {
     }
 
     // Without braces, Pandoc takes only a single class.
-    if label.contains(char::is_whitespace) {
-        return None;
+    if !label.contains(|character: char| character.is_whitespace() || character == '{') {
+        return Some(DivFence::Opening(label));
     }
-    Some(DivFence::Opening(label))
+
+    // In doubt, a faulty fence hides, such as `::: notes Say this` or one with a line break in its braces.
+    let mut words = label.split([' ', '{', '}']).filter(|word| !word.is_empty());
+    let first_word = words.next()?.trim_start_matches('.');
+    let mut classes = words
+        .filter_map(|word| word.strip_prefix('.'))
+        .chain([first_word]);
+    let may_hide = classes.any(|class| class == "content-visible" || has_hiding_class([class].into_iter()));
+    may_hide.then_some(DivFence::Opening("notes"))
 }
 
 /// True for a line that begins a slide, such as `---` or `## Elections`.

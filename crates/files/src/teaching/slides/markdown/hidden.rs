@@ -2,34 +2,39 @@
 //!
 //! The reader keeps this text off the slides, and `redact` keeps it out of share codes. The hidden
 //! divs of Pandoc are whole lines, so `divs` finds them.
+//!
+//! Hidden text uses up its slide numbers. So a new way to hide text belongs here, and not in `deck`.
+//!
+//! | module | finds |
+//! |---|---|
+//! | `slides` | hidden slides, and speaker notes that extend to the end of a slide |
+//! | `elements` | elements that a tag, a comment, a class or attributes hide |
+//! | `code` | hidden blocks and lines of code |
+//! | `latex` | notes, conditions and comments between two marks |
+//! | `footnotes` | footnotes that no shown text cites |
 
-use std::collections::BTreeMap;
+mod code;
+mod elements;
+mod footnotes;
+mod latex;
+mod slides;
+
 use std::ops::Range;
 
-use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Tag};
+use pulldown_cmark::{Event, HeadingLevel, Tag};
 
-use super::MarkdownEvent;
-use super::attributes::PandocAttributes;
-use super::divs::SpeakerNoteDivs;
-use super::html::{
-    HtmlTag, HtmlTagEffect, extract_comment_text, find_closed_tags, find_markup, has_reveal_attributes,
-    is_slide_hiding_comment,
+pub(super) use self::footnotes::hide_uncited_footnotes;
+pub(super) use self::slides::{
+    InheritedHiding, SLIDE_END_COMMAND, evaluate_class_comment, find_slidev_hiding_setting,
+    is_slide_end_comment,
 };
-use super::reader::is_command_block;
-use super::settings::is_hiding_setting;
+use super::MarkdownEvent;
+use super::conditions::{DOUBT_REMARK, DeckConditions, Visibility};
+use super::deck::DeckSection;
+use super::divs::SpeakerNoteDivs;
+use super::html::{extract_comment_text, find_markup};
+use super::settings::FrontMatter;
 use super::source::MarkdownSource;
-
-/// Pairs of marks that hide the text between them: those of LaTeX, and comments that the Markdown
-/// parser leaves as text, because they begin in a paragraph and have an empty line.
-const HIDING_PAIRS: [(&str, &str); 3] = [
-    ("\\iffalse", "\\fi"),
-    ("\\begin{comment}", "\\end{comment}"),
-    ("<!--", "-->"),
-];
-/// The commands for speaker notes in Beamer and pdfpc.
-const NOTE_COMMANDS: [&str; 3] = ["\\note", "\\pnote", "\\pdfpcnote"];
-/// Options, without spaces, that hide a block of code in Quarto or R Markdown.
-const HIDING_OPTIONS: [&str; 4] = ["echo:false", "echo=f", "include:false", "include=f"];
 
 /// The reason why a text is not on its slide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,9 +45,13 @@ pub(super) enum HiddenKind {
     Dropped,
     /// Any other hidden text. It uses up the slide numbers that it would have if it were shown.
     Concealed,
-    /// The syntax that conceals a text, such as `\note{`. Contains the plainest way to write it.
+    /// The syntax that conceals a text, such as `\note{`. Contains the plainest way to write it, or
+    /// [`AS_WRITTEN`].
     Mark(&'static str),
 }
+
+/// The spelling of a mark that has no private words, so that a share code keeps it as it is.
+pub(super) const AS_WRITTEN: &str = "";
 
 impl HiddenKind {
     pub(super) const fn is_concealed(self) -> bool {
@@ -53,6 +62,7 @@ impl HiddenKind {
 /// The hidden text of a section.
 #[derive(Default)]
 pub(super) struct HiddenText {
+    spans: Vec<HiddenSpan>,
     /// Byte ranges in the section. They are sorted, and don't overlap.
     pub(super) pieces: Vec<(Range<usize>, HiddenKind)>,
     /// Remarks for the author, each with its byte offset.
@@ -60,83 +70,203 @@ pub(super) struct HiddenText {
 }
 
 /// The settings of a lecture that decide how much a mark hides.
-#[derive(Clone, Copy)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "a file can have the marks of several tools"
+)]
 pub(super) struct HidingRules {
     /// True if a section is one slide. Otherwise, each heading begins one.
     pub(super) is_deck: bool,
+    pub(super) is_for_presenterm: bool,
+    pub(super) is_for_reveal: bool,
     /// Headings up to this level end a hidden slide, whatever the level of its own heading is.
     pub(super) slide_level: usize,
-    /// True if executable code is hidden unless it has `echo: true`.
-    pub(super) hides_code: bool,
+    /// True if a line such as `Note:` begins speaker notes, because the file is for a slide tool.
+    pub(super) has_note_lines: bool,
+    /// The other beginnings of such lines, which the author has chosen.
+    pub(super) custom_note_prefixes: Vec<String>,
+    pub(super) conditions: DeckConditions,
 }
 
-/// A hidden element. Spans can be nested.
+/// A hidden element. Spans can overlap.
 struct HiddenSpan {
     range: Range<usize>,
     kind: HiddenKind,
     /// The marks within `range`, in order.
     marks: Vec<(Range<usize>, &'static str)>,
-    remark: Option<String>,
+    /// A remark for the author, with its byte offset.
+    remark: Option<(usize, String)>,
+    /// False if the span only ends because its slide does.
+    is_closed: bool,
 }
 
-/// Collects the hidden elements of one section.
+/// Collects the hidden elements of one text.
 struct SpanFinder<'a> {
     text: &'a str,
-    rules: HidingRules,
-    events: Vec<MarkdownEvent<'a>>,
+    rules: &'a HidingRules,
+    events: &'a [MarkdownEvent<'a>],
     /// The tags and comments.
     markup: Vec<Range<usize>>,
     /// For each byte, true if it is in code, a formula, a tag or a comment. A mark has no effect there.
     is_literal: Vec<bool>,
     headings: Vec<(usize, Range<usize>)>,
+    /// The comments that end a slide in presenterm, but not here, such as `<!-- cmd:end_slide -->`.
+    slide_ends: Vec<Range<usize>>,
     spans: Vec<HiddenSpan>,
 }
 
-impl HiddenText {
-    /// Scans the text of a section. `is_slide_hidden` is true if settings above it hide its first slide.
-    pub(super) fn find(text: &str, rules: HidingRules, is_slide_hidden: bool) -> Self {
-        let mut finder = SpanFinder::new(text, rules);
-        if is_slide_hidden {
-            finder.conceal(finder.slide_around(0), Vec::new());
+impl HidingRules {
+    /// Collects the rules for a lecture that is no deck. `body` is the text below `front_matter`.
+    pub(super) fn new(front_matter: &FrontMatter<'_>, body: &str, has_reveal_attributes: bool) -> Self {
+        let mut conditions = DeckConditions::parse(front_matter.text);
+        code::apply_knitr_defaults(body, &mut conditions);
+
+        let pattern = conditions.find_text("notesSeparator").unwrap_or_default();
+        let custom_note_prefixes = slides::extract_literal_texts(pattern);
+        let is_for_reveal = has_reveal_attributes || conditions.has_reveal_setting();
+        Self {
+            is_deck: false,
+            is_for_presenterm: false,
+            is_for_reveal,
+            slide_level: super::other_tools::find_quarto_slide_level(front_matter).unwrap_or(0),
+            has_note_lines: is_for_reveal
+                || !pattern.is_empty()
+                || front_matter.is_for_slides()
+                || conditions.has_slide_format(),
+            custom_note_prefixes,
+            conditions,
         }
-        finder.find_excluded_slide();
-        finder.find_hiding_comments();
-        finder.find_hidden_elements();
-        finder.find_hidden_code();
-        finder.find_hiding_attributes();
-        for command in NOTE_COMMANDS {
-            finder.find_beamer_notes(command);
+    }
+}
+
+/// Finds the hidden text that begins in one section and ends in a later one. `source` has all the
+/// sections, and starts at byte `source_start` of the lecture.
+pub(super) fn hide_text_across_sections(
+    source: &MarkdownSource<'_>,
+    source_start: usize,
+    rules: &HidingRules,
+    divs: &SpeakerNoteDivs,
+    sections: &mut [DeckSection<'_>],
+) {
+    let mut finder = SpanFinder::new(source, rules, divs);
+    finder.find_hidden_tags();
+    finder.find_latex();
+    finder.find_long_comments();
+    finder.spans.retain(|span| span.is_closed);
+    finder.spans.sort_by_key(|span| span.range.start);
+
+    let mut previous_end = 0;
+    for span in finder.spans {
+        let start = source_start + span.range.start;
+        let end = source_start + span.range.end;
+        let count_sections_up_to = |offset| sections.partition_point(|section| section.start <= Some(offset));
+        let first_index = count_sections_up_to(start).saturating_sub(1);
+        let end_index = count_sections_up_to(end - 1);
+        if end_index - first_index < 2 || end <= previous_end {
+            continue;
         }
-        for (opening, closing) in HIDING_PAIRS {
-            finder.find_text_between(opening, closing);
+
+        // An earlier span can cover some of the sections already.
+        let first_index = first_index.max(count_sections_up_to(previous_end).saturating_sub(1));
+        previous_end = end;
+        for section in &mut sections[first_index..end_index] {
+            if let Some(section_start) = section.start {
+                let section_start = section_start - source_start;
+                let part = span.clip_to(section_start..section_start + section.text.len());
+                section.hidden_text.spans.push(part);
+            }
         }
-        Self::from_outermost_spans(finder.spans)
+    }
+}
+
+impl HiddenSpan {
+    const fn concealed(range: Range<usize>, marks: Vec<(Range<usize>, &'static str)>) -> Self {
+        Self {
+            range,
+            kind: HiddenKind::Concealed,
+            marks,
+            remark: None,
+            is_closed: true,
+        }
     }
 
-    fn from_outermost_spans(mut spans: Vec<HiddenSpan>) -> Self {
-        spans.sort_by_key(|span| (span.range.start, std::cmp::Reverse(span.range.end)));
+    /// Adds a remark on the text at `offset` if the span is only hidden in doubt.
+    fn with_doubt_at(mut self, offset: usize, visibility: Visibility) -> Self {
+        if visibility == Visibility::InDoubt {
+            self.remark = Some((offset, DOUBT_REMARK.to_owned()));
+        }
+        self
+    }
 
-        let mut hidden = Self::default();
+    /// Returns the part of the span that is in `section`, with offsets from the start of `section`.
+    fn clip_to(&self, section: Range<usize>) -> Self {
+        let clip = |offset: usize| offset.clamp(section.start, section.end) - section.start;
+        let clip_range = |range: &Range<usize>| clip(range.start)..clip(range.end);
+
+        let marks = self
+            .marks
+            .iter()
+            .map(|(mark, spelling)| (clip_range(mark), *spelling));
+        let mut part = Self::concealed(clip_range(&self.range), marks.collect());
+        if let Some((offset, remark)) = &self.remark
+            && section.contains(offset)
+        {
+            part.remark = Some((clip(*offset), remark.clone()));
+        }
+        part
+    }
+}
+
+impl HiddenText {
+    /// Scans the text of a section. Updates `inherited` for the section after it.
+    pub(super) fn scan(&mut self, text: &str, rules: &HidingRules, inherited: &mut InheritedHiding) {
+        let source = MarkdownSource::new(text, 1);
+        let divs = SpeakerNoteDivs::scan(&source, &rules.conditions, &mut Vec::new());
+
+        let mut finder = SpanFinder::new(&source, rules, &divs);
+        finder.find_hidden_slides(inherited);
+        finder.find_hidden_elements();
+        finder.find_hidden_code();
+        finder.find_latex();
+        finder.find_long_comments();
+        self.add_spans(std::mem::take(&mut finder.spans));
+
+        // A `Note:` within other speaker notes ends with them.
+        finder.find_note_lines(|offset| {
+            self.kind_at(offset).is_some() || divs.is_line_hidden(source.line_number_at(offset))
+        });
+        self.add_spans(finder.spans);
+    }
+
+    /// Adds hidden elements. Of two that overlap, the earlier or else the longer one decides.
+    fn add_spans(&mut self, spans: Vec<HiddenSpan>) {
+        self.spans.extend(spans);
+        self.spans
+            .sort_by_key(|span| (span.range.start, std::cmp::Reverse(span.range.end)));
+        self.pieces.clear();
+        self.remarks.clear();
+
         let mut offset = 0;
-        for span in spans {
-            if span.range.start < offset {
+        for span in &self.spans {
+            // Text without an end of its own ends with the hidden text around it.
+            let is_nested = span.range.start < offset && !span.is_closed;
+            if span.range.end <= offset || is_nested {
                 continue;
             }
-            if let Some(remark) = span.remark {
-                hidden.remarks.push((span.range.start, remark));
-            }
+            self.remarks.extend(span.remark.clone());
 
-            offset = span.range.start;
-            for (mark, spelling) in span.marks {
-                hidden.pieces.push((offset..mark.start, span.kind));
-                offset = mark.end;
-                hidden.pieces.push((mark, HiddenKind::Mark(spelling)));
+            offset = offset.max(span.range.start);
+            for (mark, spelling) in &span.marks {
+                if mark.start >= offset {
+                    self.pieces.push((offset..mark.start, span.kind));
+                    self.pieces.push((mark.clone(), HiddenKind::Mark(spelling)));
+                    offset = mark.end;
+                }
             }
-            hidden.pieces.push((offset..span.range.end, span.kind));
-            offset = span.range.end;
+            self.pieces.push((offset..span.range.end, span.kind));
+            offset = offset.max(span.range.end);
         }
-        hidden.pieces.retain(|(range, _)| !range.is_empty());
-        hidden
+        self.pieces.retain(|(range, _)| !range.is_empty());
     }
 
     /// Returns why the byte at `offset` is hidden, or `None` if it isn't.
@@ -174,9 +304,8 @@ impl HiddenText {
 }
 
 impl<'a> SpanFinder<'a> {
-    fn new(text: &'a str, rules: HidingRules) -> Self {
-        let source = MarkdownSource::new(text, 1);
-        let divs = SpeakerNoteDivs::scan(&source, &mut Vec::new());
+    fn new(source: &'a MarkdownSource<'a>, rules: &'a HidingRules, divs: &SpeakerNoteDivs) -> Self {
+        let text = source.text;
         let markup = find_markup(text, &source.events);
 
         let mut is_literal = vec![false; text.len()];
@@ -200,49 +329,53 @@ impl<'a> SpanFinder<'a> {
             is_literal[range.clone()].fill(true);
         }
 
+        let mut slide_ends = markup.clone();
+        slide_ends
+            .retain(|range| extract_comment_text(&text[range.clone()]).is_some_and(is_slide_end_comment));
+
         Self {
             text,
             rules,
-            events: source.events,
+            events: &source.events,
             markup,
             is_literal,
             headings,
+            slide_ends,
             spans: Vec::new(),
         }
     }
 
     fn conceal(&mut self, range: Range<usize>, marks: Vec<(Range<usize>, &'static str)>) {
-        self.spans.push(HiddenSpan {
-            range,
-            kind: HiddenKind::Concealed,
-            marks,
-            remark: None,
-        });
+        self.spans.push(HiddenSpan::concealed(range, marks));
     }
 
     /// Extends `span` to the end of its slide, because the mark `closing` is missing.
     /// Returns that end.
     fn hide_unclosed(&mut self, mut span: HiddenSpan, closing: &str) -> usize {
         let end = self.slide_around(span.range.start).end.max(span.range.end);
+        let remark =
+            format!("This hidden text has no end, so the rest of the slide is hidden too. Add `{closing}`");
         span.range.end = end;
-        span.remark = Some(format!(
-            "This hidden text has no end, so the rest of the slide is hidden too. Add `{closing}`"
-        ));
+        span.remark = Some((span.range.start, remark));
+        span.is_closed = false;
         self.spans.push(span);
         end
     }
 
     /// Returns the range of the slide that contains `offset`.
     fn slide_around(&self, offset: usize) -> Range<usize> {
-        if self.rules.is_deck {
-            return 0..self.text.len();
-        }
-        let (earlier, later) = self.headings.split_at(self.count_headings_up_to(offset));
-        let start = earlier.last().map_or(0, |(_, heading)| heading.start);
-        let end = later
-            .first()
-            .map_or(self.text.len(), |(_, heading)| heading.start);
-        start..end
+        let (previous, next) = if !self.slide_ends.is_empty() {
+            let count = self.slide_ends.partition_point(|end| end.end <= offset);
+            let (earlier, later) = self.slide_ends.split_at(count);
+            (earlier.last().map(|end| end.end), later.first())
+        } else if self.rules.is_deck {
+            (None, None)
+        } else {
+            let (earlier, later) = self.headings.split_at(self.count_headings_up_to(offset));
+            let previous = earlier.last().map(|(_, heading)| heading.start);
+            (previous, later.first().map(|(_, heading)| heading))
+        };
+        previous.unwrap_or(0)..next.map_or(self.text.len(), |boundary| boundary.start)
     }
 
     /// Returns the number of headings that start at or before `offset`.
@@ -250,319 +383,26 @@ impl<'a> SpanFinder<'a> {
         self.headings.partition_point(|(_, range)| range.start <= offset)
     }
 
-    /// Returns the offset of the first `mark` at or after `start` that is neither literal nor escaped.
-    fn find_mark(&self, mark: &str, start: usize) -> Option<usize> {
-        let mut offsets = self.text[start..]
-            .match_indices(mark)
-            .map(|(index, _)| start + index);
-        offsets.find(|&offset| {
-            // The name of a LaTeX command includes all following letters: `\fill` is not `\fi`.
-            let is_part_of_name = mark.ends_with(char::is_alphabetic)
-                && self.text[offset + mark.len()..].starts_with(char::is_alphabetic);
-            !self.is_literal[offset] && !self.text[..offset].ends_with('\\') && !is_part_of_name
+    /// Returns the start of the first heading after `offset` with a level up to `deepest_level`, or
+    /// the end of the text.
+    fn find_next_heading(&self, offset: usize, deepest_level: usize) -> usize {
+        let mut later = self.headings[self.count_headings_up_to(offset)..].iter();
+        let next = later.find(|(level, _)| *level <= deepest_level);
+        next.map_or(self.text.len(), |(_, heading)| heading.start)
+    }
+
+    /// True if a mark at `offset` is neither literal nor escaped.
+    fn is_mark_at(&self, offset: usize) -> bool {
+        !self.is_literal[offset] && !self.text[..offset].ends_with('\\')
+    }
+
+    /// Returns the range and the text of each line, without its line break.
+    fn lines_in(&self, range: Range<usize>) -> impl Iterator<Item = (Range<usize>, &'a str)> + use<'a> {
+        let mut offset = range.start;
+        self.text[range].split('\n').map(move |line| {
+            let start = offset;
+            offset += line.len() + 1;
+            (start..start + line.len(), line)
         })
     }
-
-    /// Finds a hiding setting in the first lines of a slide. remark.js has its settings there, and
-    /// Slidev can have them there in a block of YAML.
-    fn find_excluded_slide(&mut self) {
-        const YAML_FENCE: &str = "```yaml\n";
-
-        let start = self.text.len() - self.text.trim_start().len();
-        let mut offset = start;
-        let mut marks = Vec::new();
-        if self.text[start..].starts_with(YAML_FENCE) {
-            offset += YAML_FENCE.len();
-            marks.push((start..offset, YAML_FENCE));
-        }
-
-        for line in self.text[offset..].split_inclusive('\n') {
-            if is_hiding_setting(line) {
-                marks.push((offset..offset + line.trim_end().len(), "exclude: true"));
-                let slide = self.slide_around(start);
-                return self.conceal(slide.start..slide.end.max(offset + line.len()), marks);
-            }
-
-            let is_setting = line.split_once(':').is_some_and(|(name, _)| !name.contains(' '));
-            if !is_setting {
-                return;
-            }
-            offset += line.len();
-        }
-    }
-
-    /// Finds the comments that hide their slide, such as `<!-- .slide: data-visibility="hidden" -->`.
-    fn find_hiding_comments(&mut self) {
-        for range in self.markup.clone() {
-            let html = &self.text[range.clone()];
-            if !extract_comment_text(html).is_some_and(is_slide_hiding_comment) {
-                continue;
-            }
-
-            // A comment for reveal.js also decides what `>` means.
-            let spelling = if has_reveal_attributes(html) {
-                "<!-- .slide: hidden -->"
-            } else {
-                "<!-- skip_slide -->"
-            };
-            let slide = self.slide_around(range.start);
-            self.conceal(slide.start..slide.end.max(range.end), vec![(range, spelling)]);
-        }
-    }
-
-    /// Finds HTML elements such as `<div hidden>`, `<aside class="notes">` and `<script>`.
-    fn find_hidden_elements(&mut self) {
-        let closed_tags = find_closed_tags(self.text);
-        let parse_tag = |range: &Range<usize>| (range.clone(), HtmlTag::parse(&self.text[range.clone()]));
-        let tags: Vec<_> = self.markup.iter().map(parse_tag).collect();
-        let element_ends = map_tags_to_element_ends(&tags);
-
-        for (range, tag) in tags.iter().filter(|(_, tag)| !tag.is_closing) {
-            let effect = tag.effect_on_slide();
-            let is_closed = closed_tags.contains(&tag.name);
-            let kind = match effect {
-                Some(HtmlTagEffect::SpeakerNotes) if is_closed => HiddenKind::Aside,
-                Some(HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent) if is_closed => {
-                    HiddenKind::Dropped
-                }
-                Some(HtmlTagEffect::SpeakerNotes) => HiddenKind::Concealed,
-                _ if tag.is_hidden() && !tag.is_text(&closed_tags) => HiddenKind::Concealed,
-                _ => continue,
-            };
-
-            let is_missed = effect == Some(HtmlTagEffect::UnsupportedContent) && !tag.is_hidden();
-            let mut span = HiddenSpan {
-                range: range.clone(),
-                kind,
-                marks: Vec::new(),
-                remark: is_missed.then(|| tag.describe_as_unshown()),
-            };
-            if let Some(end) = element_ends.get(&range.start) {
-                span.range.end = *end;
-                self.spans.push(span);
-            } else {
-                self.hide_unclosed(span, &format!("</{}>", tag.name));
-            }
-        }
-    }
-
-    /// Finds fenced code that Quarto or R Markdown leave out, and raw blocks with speaker notes.
-    fn find_hidden_code(&mut self) {
-        let mut blocks = Vec::new();
-        for (event, range) in &self.events {
-            if let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) = event
-                && !is_command_block(event)
-                && is_code_hidden(info, &self.text[range.clone()], self.rules.hides_code)
-            {
-                // The mark is the rest of the line after the opening fence.
-                let after_fence = self.text[range.clone()].trim_start_matches([' ', '`', '~']);
-                let mark_start = range.end - after_fence.len();
-                let mark_len = after_fence.split_inclusive('\n').next().map_or(0, str::len);
-                blocks.push((
-                    range.clone(),
-                    vec![(mark_start..mark_start + mark_len, "{.hidden}\n")],
-                ));
-            }
-        }
-        for (range, marks) in blocks {
-            self.conceal(range, marks);
-        }
-    }
-
-    /// Finds what attributes in braces hide: `## Answer {visibility="hidden"}`, `[42]{.hidden}` or
-    /// `![](a.png){.hidden}`.
-    fn find_hiding_attributes(&mut self) {
-        let starts_by_end = self.map_inline_ends_to_starts();
-
-        let text = self.text;
-        for (start, _) in text.match_indices('{') {
-            // Stop at the next brace of either kind, so that no character is read twice.
-            let after_brace = &text[start + 1..];
-            let (attributes, rest) = after_brace.split_at(after_brace.find(['{', '}', '\n']).unwrap_or(0));
-            if self.is_literal[start] || !rest.starts_with('}') {
-                continue;
-            }
-
-            let mark = start..text.len() - rest.len() + 1;
-            let attributes = PandocAttributes::parse(attributes);
-            if !attributes.is_hiding() {
-                if attributes.has_speaker_notes() {
-                    self.conceal(mark.clone(), vec![(mark, "{data-notes=}")]);
-                }
-                continue;
-            }
-
-            let hidden_range = match starts_by_end.get(&start) {
-                Some(element_start) => Some(*element_start..mark.end),
-                None => self.find_slide_of_heading(mark.end),
-            };
-            if let Some(range) = hidden_range {
-                self.conceal(range, vec![(mark, "{.hidden}")]);
-            }
-        }
-    }
-
-    /// Maps the end of each text in brackets, link, picture and inline code to its start.
-    fn map_inline_ends_to_starts(&self) -> BTreeMap<usize, usize> {
-        let mut starts_by_end = BTreeMap::new();
-        let mut open_brackets = Vec::new();
-        for (offset, bracket) in self.text.match_indices(['[', ']']) {
-            if self.is_literal[offset] || self.text[..offset].ends_with('\\') {
-                continue;
-            }
-            if bracket == "[" {
-                open_brackets.push(offset);
-            } else if let Some(start) = open_brackets.pop() {
-                starts_by_end.insert(offset + 1, start);
-            }
-        }
-
-        for (event, range) in &self.events {
-            if matches!(
-                event,
-                Event::Start(Tag::Link { .. } | Tag::Image { .. }) | Event::Code(_)
-            ) {
-                starts_by_end.insert(range.end, range.start);
-            }
-        }
-        starts_by_end
-    }
-
-    /// If the text of a heading ends at `offset`, returns the range of that heading and of all that belongs to it.
-    fn find_slide_of_heading(&self, offset: usize) -> Option<Range<usize>> {
-        let (earlier, later) = self.headings.split_at(self.count_headings_up_to(offset));
-        let (level, heading) = earlier.last()?;
-        let rest_of_heading = self
-            .text
-            .get(offset..heading.end)?
-            .trim_start_matches([' ', '\t', '#']);
-        if !rest_of_heading.is_empty() && !rest_of_heading.starts_with('\n') {
-            return None;
-        }
-
-        let deepest_ending_level = self.rules.slide_level.max(*level);
-        let next_slide = later.iter().find(|(level, _)| *level <= deepest_ending_level);
-        Some(heading.start..next_slide.map_or(self.text.len(), |(_, heading)| heading.start))
-    }
-
-    /// Finds Beamer's `\note{…}`, also with options: `\note<2>[item]{…}`.
-    fn find_beamer_notes(&mut self, command: &str) {
-        let mut offset = 0;
-        while let Some(start) = self.find_mark(command, offset) {
-            offset = start + command.len();
-            let mut rest = &self.text[offset..];
-            while let Some(after_option) = skip_latex_option(rest) {
-                rest = after_option;
-            }
-            let Some(content) = rest.trim_start_matches(' ').strip_prefix('{') else {
-                continue;
-            };
-
-            let content_start = self.text.len() - content.len();
-            let closing = find_closing_brace(content).map(|index| content_start + index);
-            offset = self.conceal_between((start..content_start, "\\note{"), (closing, "}"));
-        }
-    }
-
-    /// Finds the text between each `opening` and the next `closing`.
-    fn find_text_between(&mut self, opening: &'static str, closing: &'static str) {
-        let mut offset = 0;
-        let mut has_closing = true;
-        while let Some(start) = self.find_mark(opening, offset) {
-            let content_start = start + opening.len();
-
-            // After a search has failed, all later ones would fail too.
-            let mut closing_start = None;
-            if has_closing {
-                closing_start = self.find_mark(closing, content_start);
-                has_closing = closing_start.is_some();
-            }
-            offset = self.conceal_between((start..content_start, opening), (closing_start, closing));
-        }
-    }
-
-    /// Conceals two marks and the text between them, and returns its end. The closing mark can be missing.
-    fn conceal_between(
-        &mut self,
-        opening: (Range<usize>, &'static str),
-        (closing_start, closing): (Option<usize>, &'static str),
-    ) -> usize {
-        let Some(closing_start) = closing_start else {
-            let span = HiddenSpan {
-                range: opening.0.clone(),
-                kind: HiddenKind::Concealed,
-                marks: vec![opening],
-                remark: None,
-            };
-            return self.hide_unclosed(span, closing);
-        };
-
-        let end = closing_start + closing.len();
-        self.conceal(opening.0.start..end, vec![opening, (closing_start..end, closing)]);
-        end
-    }
-}
-
-/// Maps the start of each opening tag to the end of its element. Unclosed elements are left out.
-fn map_tags_to_element_ends(tags: &[(Range<usize>, HtmlTag)]) -> BTreeMap<usize, usize> {
-    let mut element_ends = BTreeMap::new();
-    let mut open_tags: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (range, tag) in tags {
-        let starts = open_tags.entry(&tag.name).or_default();
-        if tag.is_closing {
-            element_ends.extend(starts.pop().map(|start| (start, range.end)));
-        } else if tag.is_empty_element {
-            element_ends.insert(range.start, range.end);
-        } else {
-            starts.push(range.start);
-        }
-    }
-    element_ends
-}
-
-/// True if a code block has an option such as `{r echo=FALSE}`, `{.hidden}` or `#| echo: false`, or
-/// if it passes speaker notes to LaTeX or HTML, as `{=latex}` can.
-fn is_code_hidden(info: &str, source: &str, is_hidden_by_default: bool) -> bool {
-    const DIAGRAM_ENGINES: [&str; 2] = ["{mermaid", "{dot"];
-
-    let option_lines = source
-        .lines()
-        .filter(|line| line.starts_with("#|") || line.starts_with("//|"));
-    let options = option_lines.chain([info]).flat_map(str::split_whitespace);
-    let options = options.collect::<String>().to_ascii_lowercase();
-
-    let is_executable = info
-        .strip_prefix('{')
-        .is_some_and(|engine| engine.starts_with(char::is_alphabetic))
-        && !DIAGRAM_ENGINES.iter().any(|engine| info.starts_with(engine));
-    let has_hiding_option = HIDING_OPTIONS.iter().any(|option| options.contains(option))
-        || (is_executable && is_hidden_by_default && !options.contains("echo"));
-
-    let attributes = info.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
-    let has_hiding_attribute = attributes.is_some_and(|text| PandocAttributes::parse(text).is_hiding());
-    let has_raw_notes = info.starts_with("{=") && (source.contains("\\note") || source.contains("\"notes\""));
-    has_hiding_option || has_hiding_attribute || has_raw_notes
-}
-
-/// Returns the text after a leading `<2->` or `[item]`, or `None` if it has no such option.
-fn skip_latex_option(text: &str) -> Option<&str> {
-    let content = text.strip_prefix(['<', '['])?;
-    let is_option_character = |character: char| character.is_alphanumeric() || " +-,.|:".contains(character);
-    content
-        .trim_start_matches(is_option_character)
-        .strip_prefix(['>', ']'])
-}
-
-/// Returns the index of the `}` that ends the group in which `text` starts.
-fn find_closing_brace(text: &str) -> Option<usize> {
-    let mut depth = 0_usize;
-    for (index, brace) in text.match_indices(['{', '}']) {
-        match brace {
-            _ if text[..index].ends_with('\\') => {}
-            "{" => depth += 1,
-            _ if depth == 0 => return Some(index),
-            _ => depth -= 1,
-        }
-    }
-    None
 }

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use html5gum::{Token, Tokenizer};
-use pulldown_cmark::{Event, Parser, Tag};
+use pulldown_cmark::{Event, Parser, Tag, TagEnd};
 
 use super::MarkdownEvent;
-use super::attributes::{has_hiding_class, has_hiding_style};
+use super::attributes::ElementAttributes;
+use super::conditions::{DeckConditions, Visibility};
 
 /// Takes the place of a line break within HTML. Markdown reads it as a space.
 pub(super) const HTML_BREAK: char = '\u{c}';
@@ -22,6 +23,8 @@ const BLOCK_TAGS: &str = "\
 const IGNORED_TAGS: &str = "\
     a abbr big col colgroup font label link mark meta picture q small source span tbody tfoot thead \
     track u wbr";
+/// Tags whose content a browser never shows.
+const UNRENDERED_TAGS: &str = "datalist head noembed noframes noscript rp title";
 /// Tags that have no closing tag.
 const VOID_TAGS: &str = "br col embed hr img input link meta source track wbr";
 
@@ -38,7 +41,7 @@ pub(super) struct HtmlTag {
     /// In lower case.
     pub(super) name: String,
     pub(super) is_closing: bool,
-    /// True for a tag that is a whole element, such as `<img>` or `<div/>`.
+    /// True for a tag that is a whole element, such as `<img>` or `<Toc/>`.
     pub(super) is_empty_element: bool,
     attributes: BTreeMap<String, String>,
 }
@@ -79,7 +82,8 @@ impl HtmlTag {
             match token {
                 Token::StartTag(start) => {
                     tag.name = to_string(&start.name);
-                    tag.is_empty_element = start.self_closing || is_in_word_list(&tag.name, VOID_TAGS);
+                    tag.is_empty_element = is_in_word_list(&tag.name, VOID_TAGS)
+                        || (start.self_closing && !tag.is_html_container());
                     for (name, value) in &start.attributes {
                         tag.attributes.insert(to_string(name), to_string(value));
                     }
@@ -92,6 +96,22 @@ impl HtmlTag {
             }
         }
         tag
+    }
+
+    /// Parses the attributes in a comment for reveal.js, such as `.element: hidden`, if the comment
+    /// begins with `target`. The colon is optional.
+    pub(super) fn from_reveal_comment(comment: &str, target: &str) -> Option<Self> {
+        let attributes = comment.strip_prefix(target)?.trim_start().trim_start_matches(':');
+        Some(Self::parse(&format!("<div {attributes}>")))
+    }
+
+    /// True for a tag of HTML around text. A browser ignores the `/` of `<div/>`, so its content follows.
+    fn is_html_container(&self) -> bool {
+        match self.effect_on_slide() {
+            Some(HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent) => false,
+            Some(_) => true,
+            None => self.name == "template",
+        }
     }
 
     /// Returns the tag's effect on a slide, or `None` for an unknown name, such as `T` in `Vec<T>`.
@@ -134,20 +154,48 @@ impl HtmlTag {
             self.effect_on_slide(),
             None | Some(HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent)
         );
-        needs_closing_tag && !closed_tags.contains(&self.name)
+        let is_meant_to_hide =
+            self.name == "template" || self.evaluate_attributes(&DeckConditions::default()).hides();
+        needs_closing_tag && !closed_tags.contains(&self.name) && !is_meant_to_hide
     }
 
-    /// True if an attribute, a class or a style hides the element in a browser, reveal.js or Slidev.
-    pub(super) fn is_hidden(&self) -> bool {
-        self.attributes.iter().any(|(name, value)| match name.as_str() {
-            "hidden" => true,
-            "class" => has_hiding_class(value.split_whitespace()),
-            "style" => has_hiding_style(value),
-            "visibility" | "data-visibility" => value.eq_ignore_ascii_case("hidden"),
-            "v-if" | "v-show" => value == "false" || value == "$nav.isPresenter",
-            "context" => self.name == "renderwhen" && value == "presenter",
-            _ => false,
-        })
+    /// Tells whether the element is hidden in a browser, or in one of the tools.
+    pub(super) fn evaluate(&self, conditions: &DeckConditions) -> Visibility {
+        let is_hidden_by_name = match self.name.as_str() {
+            // Vue shows a template that fills a slot, or has a condition.
+            "template" => {
+                let mut names = self.attributes.keys();
+                Some(!names.any(|name| name.starts_with('#') || name.starts_with("v-")))
+            }
+            "dialog" => Some(self.find_attribute("open").is_none()),
+            "renderwhen" => match self.find_attribute("context") {
+                Some("main" | "slide" | "visible") => Some(false),
+                Some("presenter") => Some(true),
+                _ => None,
+            },
+            name => Some(is_in_word_list(name, UNRENDERED_TAGS)),
+        };
+        Visibility::hidden_if(is_hidden_by_name).max(self.evaluate_attributes(conditions))
+    }
+
+    fn evaluate_attributes(&self, conditions: &DeckConditions) -> Visibility {
+        let mut attributes = ElementAttributes::default();
+        for (name, value) in &self.attributes {
+            // Slidev shows `<v-click hide>` until the next click.
+            if name != "hide" || !self.name.starts_with("v-") {
+                attributes.add_setting(name, value);
+            }
+        }
+        attributes.evaluate(conditions)
+    }
+
+    /// True if the tag has Vue's `v-else`, and no other condition.
+    pub(super) fn is_plain_else(&self) -> bool {
+        let mut conditions = self
+            .attributes
+            .keys()
+            .filter(|name| name.starts_with(':') || is_in_word_list(name, "v-else v-show"));
+        conditions.next().is_some_and(|name| name == "v-else") && conditions.next().is_none()
     }
 
     /// Returns the tag with no attribute except one that hides its element, e.g. `<div hidden>`.
@@ -155,7 +203,7 @@ impl HtmlTag {
         let opening = if self.is_closing { "</" } else { "<" };
         let attribute = match self.effect_on_slide() {
             Some(HtmlTagEffect::SpeakerNotes) => " class=\"notes\"",
-            _ if self.is_hidden() => " hidden",
+            _ if !self.is_closing && self.evaluate(&DeckConditions::default()).hides() => " hidden",
             _ => "",
         };
         let closing = if self.is_empty_element { "/>" } else { ">" };
@@ -170,23 +218,52 @@ impl HtmlTag {
 
 /// Returns the byte range of each tag and comment in `text`, whose events are `events`.
 pub(super) fn find_markup(text: &str, events: &[MarkdownEvent<'_>]) -> Vec<Range<usize>> {
+    let closed_tags = find_closed_tags(text);
     let mut markup = Vec::new();
+    let mut add_inline_event = |event: &Event<'_>, range: Range<usize>| match event {
+        Event::InlineHtml(_) => markup.push(range),
+        Event::Text(_) => {
+            for (index, _) in text[range.clone()].match_indices('<') {
+                markup.extend(find_vue_tag(text, range.start + index, &closed_tags));
+            }
+        }
+        _ => {}
+    };
+
+    let mut is_in_code = false;
     for (event, range) in events {
         match event {
-            Event::InlineHtml(_) => markup.push(range.clone()),
+            Event::Start(Tag::CodeBlock(_)) => is_in_code = true,
+            Event::End(TagEnd::CodeBlock) => is_in_code = false,
             Event::Start(Tag::HtmlBlock) => {
                 let paragraph = wrap_html_in_paragraph(&text[range.clone()], false);
-                let to_offset = |index: usize| range.start + index - PARAGRAPH_PREFIX.len();
+                let to_offset = |index: usize| range.start + index.saturating_sub(PARAGRAPH_PREFIX.len());
                 for (event, inner) in Parser::new(&paragraph).into_offset_iter() {
-                    if matches!(event, Event::InlineHtml(_)) {
-                        markup.push(to_offset(inner.start)..to_offset(inner.end));
-                    }
+                    add_inline_event(&event, to_offset(inner.start)..to_offset(inner.end));
                 }
             }
+            _ if !is_in_code => add_inline_event(event, range.clone()),
             _ => {}
         }
     }
     markup
+}
+
+/// Returns the range of a tag at `start` with an attribute such as `@click` or `#right`. Slidev accepts
+/// these, but the Markdown parser takes the tag for text.
+fn find_vue_tag(text: &str, start: usize, closed_tags: &BTreeSet<String>) -> Option<Range<usize>> {
+    let content = text[start + 1..].split('<').next()?;
+    let mut is_quoted = false;
+    let len = content.find(|character| {
+        is_quoted ^= character == '"';
+        character == '>' && !is_quoted
+    })?;
+
+    let mut words = content[..len].split_whitespace();
+    let is_tag = content.starts_with(char::is_alphabetic)
+        && closed_tags.contains(&words.next()?.to_ascii_lowercase())
+        && words.any(|word| word.starts_with(['@', '#']));
+    is_tag.then_some(start..start + len + 2)
 }
 
 /// Rewrites an HTML block as a Markdown paragraph of one line, because the Markdown parser finds tags
@@ -210,18 +287,6 @@ pub(super) fn wrap_html_in_paragraph(html: &str, is_code: bool) -> String {
 pub(super) fn extract_comment_text(html: &str) -> Option<&str> {
     let after_opener = html.strip_prefix("<!--")?;
     Some(after_opener.trim_end_matches('>').trim_end_matches('-').trim())
-}
-
-/// True for the text of a comment by which reveal.js, Marp or presenterm hide the whole slide.
-pub(super) fn is_slide_hiding_comment(comment: &str) -> bool {
-    if let Some(attributes) = comment.strip_prefix(".slide:") {
-        return HtmlTag::parse(&format!("<div {attributes}>")).is_hidden();
-    }
-    let mut classes = comment
-        .lines()
-        .filter_map(|line| line.trim().strip_prefix("_class:"));
-    comment == "skip_slide"
-        || classes.any(|classes| has_hiding_class(classes.split([' ', ',', '[', ']', '"', '\''])))
 }
 
 /// True if `html` has a comment that gives attributes to a slide or an element in reveal.js.

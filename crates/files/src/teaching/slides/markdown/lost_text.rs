@@ -6,10 +6,10 @@
 use pulldown_cmark::{Event, Parser, RefDefs, Tag};
 
 use super::PARSER_OPTIONS;
+use super::conditions::{DOUBT_REMARK, Visibility};
 use super::deck::{DeckSection, SlideDeck};
 use super::html::is_in_word_list;
-use super::marks::exposed_content_remark;
-use super::settings::{FrontMatter, SLIDEV_SLIDE_SETTINGS, is_hiding_setting};
+use super::settings::{FrontMatter, SLIDEV_SLIDE_SETTINGS};
 use crate::save::scalar::brief;
 use crate::teaching::slides::AuthorFinding;
 
@@ -39,7 +39,17 @@ pub(super) fn find_front_matter_remarks(front_matter: &FrontMatter<'_>) -> Vec<A
     let has_title_slide = is_for_slides && (text.contains("format:") || text.contains("output:"));
 
     let mut findings = Vec::new();
-    let mut has_known_setting = is_for_slides;
+    let hiding_setting = front_matter.find_hiding_setting();
+    if let Some(setting) = hiding_setting
+        && setting.visibility == Visibility::InDoubt
+    {
+        findings.push(AuthorFinding::unshown_content(
+            1 + setting.line_index,
+            DOUBT_REMARK,
+        ));
+    }
+
+    let mut has_known_setting = is_for_slides || hiding_setting.is_some();
     let mut first_prose_line = None;
     for (line, line_number) in text.lines().zip(1..) {
         // Skip fences, comments, and the continuation of a setting.
@@ -53,9 +63,7 @@ pub(super) fn find_front_matter_remarks(front_matter: &FrontMatter<'_>) -> Vec<A
         has_known_setting |= is_in_word_list(&name.to_ascii_lowercase(), COMMON_SETTINGS);
 
         let is_on_title_slide = has_title_slide && is_in_word_list(name, TITLE_SLIDE_SETTINGS);
-        if name == "notesSeparator" {
-            findings.push(exposed_content_remark(line_number, line));
-        } else if name == "src" || is_on_title_slide {
+        if name == "src" || is_on_title_slide {
             let problem = format!("The setting `{name}` is not shown. Put its content on a slide");
             findings.push(AuthorFinding::unshown_content(line_number, problem));
         }
@@ -84,6 +92,15 @@ pub(super) fn find_slidev_settings_remarks(
     section: &DeckSection<'_>,
     deck: &SlideDeck<'_>,
 ) -> Vec<AuthorFinding> {
+    // All settings of a hidden slide are meant to be unseen.
+    if let Some(setting) = section.find_hiding_slidev_setting() {
+        let remark = AuthorFinding::unshown_content(section.first_line + setting.line_index, DOUBT_REMARK);
+        return match setting.visibility {
+            Visibility::InDoubt => vec![remark],
+            Visibility::Shown | Visibility::Hidden => Vec::new(),
+        };
+    }
+
     // Slidev's settings end directly at a second rule, without an empty line.
     let has_closing_rule = deck
         .sections
@@ -95,7 +112,7 @@ pub(super) fn find_slidev_settings_remarks(
     let mut first_doubtful_line = None;
     for (line, line_number) in section.text.lines().zip(section.first_line..) {
         // An indented line belongs to the setting above it.
-        if line.trim().is_empty() || line.starts_with([' ', '#']) || is_hiding_setting(line) {
+        if line.trim().is_empty() || line.starts_with([' ', '#']) {
             continue;
         }
         let (name, value) = line.split_once(':').unwrap_or((line, ""));

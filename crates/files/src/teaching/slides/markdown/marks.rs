@@ -1,11 +1,10 @@
-//! Finds the marks by which other tools hide, insert or lay out text, and which have no effect here.
+//! Finds the marks by which other tools fold, insert or lay out text, and which have no effect here.
 //!
-//! A mark is any such syntax, e.g. `!include` or a rule in CSS. Obeying these marks would need a
+//! A mark is any such syntax, e.g. `!include` or `<details>`. Obeying these marks would need a
 //! browser or further files, so each gets a remark. `hidden` has the marks that we obey.
 
 use std::collections::BTreeSet;
 
-use super::attributes::{PandocAttributes, has_hiding_class, has_hiding_style};
 use super::divs::is_opening_fence;
 use super::html::{HtmlTag, extract_comment_text, find_closed_tags, find_markup, is_in_word_list};
 use super::settings::is_hiding_setting;
@@ -56,7 +55,7 @@ pub(super) fn find_unsupported_marks(source: &MarkdownSource<'_>) -> Vec<AuthorF
 }
 
 /// Creates the remark for a mark that should hide something, but has no effect here.
-pub(super) fn exposed_content_remark(line: usize, mark: &str) -> AuthorFinding {
+fn exposed_content_remark(line: usize, mark: &str) -> AuthorFinding {
     let problem = format!(
         "`{}` hides nothing here, so the audience sees this. Delete it, or put it in <!-- a comment -->",
         brief(mark)
@@ -82,27 +81,21 @@ fn find_mark_in_prose_line(line_number: usize, line: &str) -> Option<AuthorFindi
         return Some(missing_content_remark(line_number, &line));
     }
 
-    // The deck drops the remarks on valid note divs. That leaves forms that aren't parsed as speaker
-    // notes, such as `::: notes Say this :::`.
-    let is_notes_fence = line.starts_with(":::") && line.trim_start_matches([':', ' ']).starts_with("notes");
-    if is_notes_fence || is_hiding_setting(&line) {
+    // The deck drops the remarks on hidden slides, which leaves settings in the wrong place.
+    if is_hiding_setting(&line) {
         return Some(exposed_content_remark(line_number, &line));
     }
 
     find_mark_in_pandoc_attributes(line_number, &line)
 }
 
-/// Returns a remark on the first attributes in braces that would hide or insert something. The deck
-/// drops the remarks on hidden text, which leaves those such as `42 {.hidden}` without brackets.
+/// Returns a remark on the first attributes in braces that would insert something.
 fn find_mark_in_pandoc_attributes(line_number: usize, line: &str) -> Option<AuthorFinding> {
     for after_brace in line.split('{').skip(1) {
         let Some((attributes, _)) = after_brace.split_once('}') else {
             continue;
         };
 
-        if PandocAttributes::parse(attributes).is_hiding() {
-            return Some(exposed_content_remark(line_number, &format!("{{{attributes}}}")));
-        }
         if has_content_attribute(attributes) {
             return Some(missing_content_remark(line_number, &format!("{{{attributes}}}")));
         }
@@ -177,39 +170,24 @@ fn find_marks_in_html(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
         if let Some(comment) = extract_comment_text(markup) {
             findings.extend(find_mark_in_comment(line, comment));
         } else {
-            findings.extend(find_mark_in_tag(line, markup, &source.text[range.end..]));
+            findings.extend(find_mark_in_tag(line, markup));
             findings.extend(find_text_misread_as_tag(line, markup, &closed_tags));
         }
     }
     findings
 }
 
-/// Returns a remark if a comment would hide or insert something in reveal.js or Marp, as
-/// `.element: hidden` and `class: hidden` do.
+/// Returns a remark if a comment would insert something in reveal.js.
 fn find_mark_in_comment(line: usize, comment: &str) -> Option<AuthorFinding> {
-    let (name, value) = comment.split_once(':')?;
-    let is_hiding = match name {
-        ".slide" | ".element" if has_content_attribute(value) => {
-            return Some(missing_content_remark(line, comment));
-        }
-        ".element" => HtmlTag::parse(&format!("<div {value}>")).is_hidden(),
-        "class" => has_hiding_class(value.split_whitespace()),
-        _ => false,
-    };
-    is_hiding.then(|| exposed_content_remark(line, comment))
+    let is_for_reveal = comment.starts_with(".slide") || comment.starts_with(".element");
+    (is_for_reveal && has_content_attribute(comment)).then(|| missing_content_remark(line, comment))
 }
 
-/// Returns a remark if the tag in `markup` would fold, hide or insert something in a browser.
-fn find_mark_in_tag(line: usize, markup: &str, following_html: &str) -> Option<AuthorFinding> {
+/// Returns a remark if the tag in `markup` would fold or insert something in a browser.
+fn find_mark_in_tag(line: usize, markup: &str) -> Option<AuthorFinding> {
     let tag = HtmlTag::parse(markup);
     if tag.is_closing {
         return None;
-    }
-
-    if tag.name == "style" {
-        let css = following_html.split('<').next().unwrap_or_default();
-        let rule = css.split('}').find(|rule| is_hiding_css_rule(rule))?;
-        return Some(exposed_content_remark(line, rule.trim()));
     }
 
     // A reader must click on a folded element to see its content, which is often an answer.
@@ -241,18 +219,6 @@ fn find_text_misread_as_tag(
         brief(markup)
     );
     Some(AuthorFinding::unshown_content(line, problem))
-}
-
-/// True for a CSS rule that hides content, such as `.answer { display: none`.
-fn is_hiding_css_rule(rule: &str) -> bool {
-    // Themes often hide page numbers and footers, which needs no remark.
-    const DECORATION_SELECTORS: [&str; 5] = [":after", ":before", "::", "footer", "header"];
-
-    let selector = rule.split('{').next().unwrap_or_default();
-    let is_decoration = DECORATION_SELECTORS
-        .iter()
-        .any(|decoration| selector.contains(decoration));
-    has_hiding_style(rule) && !is_decoration
 }
 
 /// True if an attribute such as `background-image=` would put content on the slide.

@@ -12,7 +12,9 @@ use super::source::MarkdownSource;
 use crate::save::scalar::brief;
 use crate::teaching::slides::AuthorFinding;
 
-/// The settings that remark.js reads from the first lines of a slide. Only `exclude` has an effect here.
+/// By default, headings up to this level begin a slide in Quarto.
+pub(super) const DEFAULT_SLIDE_LEVEL: usize = 2;
+/// The settings that remark.js reads from the first lines of a slide, except `exclude`.
 const REMARK_JS_SETTINGS: &str = "\
     background-color background-image background-position background-repeat background-size class count \
     layout name template";
@@ -51,8 +53,6 @@ pub(super) fn find_unsplit_headings(
 /// Returns the deepest level of a heading that begins a slide, if the front matter asks Quarto or R
 /// Markdown for slides.
 pub(super) fn find_quarto_slide_level(front_matter: &FrontMatter<'_>) -> Option<usize> {
-    const DEFAULT_LEVEL: usize = 2;
-
     // xaringan is remark.js for R Markdown, and splits only at rules.
     let mut lines = front_matter.text.lines();
     let has_format = lines.any(|line| line.starts_with("format:") || line.starts_with("output:"));
@@ -66,7 +66,7 @@ pub(super) fn find_quarto_slide_level(front_matter: &FrontMatter<'_>) -> Option<
         .filter_map(|line| line.trim().split_once(':'));
     match settings.find(|(name, _)| ["slide-level", "slide_level"].contains(name)) {
         Some((_, level)) => level.trim().parse().ok(),
-        None => Some(DEFAULT_LEVEL),
+        None => Some(DEFAULT_SLIDE_LEVEL),
     }
 }
 

@@ -487,7 +487,22 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
                 .report_unshown("This diagram appears as its source. Use a picture of it");
         }
 
-        build_code_block(&self.read_raw_source())
+        // presenterm can hide single lines.
+        let mut code = String::new();
+        while let Some((Event::Text(text), range)) = self.events.next() {
+            let pieces = self.section.hidden_text.split_range(range);
+            if pieces.iter().all(|(_, hidden_kind)| hidden_kind.is_none()) {
+                code += &text;
+                continue;
+            }
+            for (piece, _) in pieces
+                .into_iter()
+                .filter(|(_, hidden_kind)| hidden_kind.is_none())
+            {
+                code += &self.section.text[piece];
+            }
+        }
+        build_code_block(&code)
     }
 
     /// Reads the open HTML block as a paragraph, or as code if it is a `<pre>`.

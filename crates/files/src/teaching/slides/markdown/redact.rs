@@ -5,16 +5,19 @@
 //!
 //! All text starts as private. That covers what the parser skips, such as `[//]: # (a comment)`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use pulldown_cmark::{Event, Parser, RefDefs, Tag, TagEnd};
 use raft_play_syntax::scanner::{is_comment, split_into_tokens};
 use raft_simulator::playground::Command;
 
+use super::conditions::DeckConditions;
 use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
 use super::divs::{NoteDivLineRole, is_opening_fence};
-use super::hidden::HiddenKind;
+use super::hidden::{
+    AS_WRITTEN, HiddenKind, SLIDE_END_COMMAND, evaluate_class_comment, is_slide_end_comment,
+};
 use super::html::{
     HtmlTag, extract_comment_text, find_closed_tags, find_markup, has_reveal_attributes, is_tool_directive,
 };
@@ -26,7 +29,7 @@ use crate::save::ron_options;
 use crate::teaching::slides::stamp::CommandBlockChecksum;
 
 /// Takes the place of private words.
-const MASK: &str = "⋯";
+pub(super) const MASK: &str = "⋯";
 /// The characters that can give Markdown its structure.
 const SYNTAX_CHARACTERS: &str = "\n!\"#$'()*+-:<=>[\\]_`{|}~";
 
@@ -46,8 +49,8 @@ pub(crate) fn redact_private_text(text: &str) -> String {
 
     // The separators between the sections stay as they are.
     let mut lecture = Redaction::new(text, false);
-    let front_matter = FrontMatter::parse(text).text;
-    lecture.replace(0..front_matter.len(), redact_settings(front_matter, true));
+    lecture.replace(0..deck.front_matter.len(), redact_front_matter(&deck));
+    let closed_tags = find_closed_tags(text);
 
     let mut sections = Vec::new();
     let mut used_definitions = BTreeMap::new();
@@ -57,12 +60,16 @@ pub(crate) fn redact_private_text(text: &str) -> String {
         };
         let range = start..start + section.text.len();
         if deck.is_settings_section(section) {
-            lecture.replace(range, redact_settings(&section.text, false));
+            if section.find_hiding_slidev_setting().is_some() {
+                lecture.replace(start..start + section.text.trim_end().len(), "hide: true");
+            } else {
+                lecture.replace(range, redact_settings(&section.text, false));
+            }
             continue;
         }
 
         let events = parse_section(section, definitions);
-        let redaction = Redaction::from_section(section, &deck, &events);
+        let redaction = Redaction::from_section(section, &deck, &events, &closed_tags);
         for definition in redaction.find_used_definitions(&events, definitions) {
             used_definitions.insert(definition.start, definition.end);
         }
@@ -77,6 +84,32 @@ pub(crate) fn redact_private_text(text: &str) -> String {
         lecture.replace(range, redaction.into_text());
     }
     lecture.into_text()
+}
+
+/// Masks the front matter, and then adds the settings that decide what is hidden, if they are lost.
+fn redact_front_matter(deck: &SlideDeck<'_>) -> String {
+    let mut text = redact_settings(deck.front_matter, true);
+    let original = FrontMatter {
+        text: deck.front_matter,
+    };
+    let masked = FrontMatter { text: &text };
+
+    let masked_conditions = DeckConditions::parse(masked.text);
+    let mut lines =
+        DeckConditions::parse(original.text).format_missing_settings(&masked_conditions, deck.body.text);
+    if original.find_hiding_setting().is_some() && masked.find_hiding_setting().is_none() {
+        lines.push("hide: true".to_owned());
+    }
+    if original.has_hiding_class() {
+        lines.push("class: hidden".to_owned());
+    }
+
+    if let Some(last_line_break) = text.trim_end().rfind('\n')
+        && !lines.is_empty()
+    {
+        text.insert_str(last_line_break, &format!("\n{}", lines.join("\n")));
+    }
+    text
 }
 
 /// Masks the comments among settings, and the values that have no effect on the slides.
@@ -101,13 +134,15 @@ impl<'a> Redaction<'a> {
         section: &'a DeckSection<'_>,
         deck: &SlideDeck<'_>,
         events: &[MarkdownEvent<'_>],
+        closed_tags: &BTreeSet<String>,
     ) -> Self {
         let mut redaction = Self::new(&section.text, true);
         if !section.is_notes {
             redaction.reveal_blocks(events, deck.blockquote_role);
         }
         redaction.mask_hidden_text(section, deck);
-        redaction.simplify_markup(events);
+        redaction.simplify_markup(events, closed_tags);
+        redaction.keep_footnotes(events);
         redaction.keep_lists_and_commands(events);
         redaction
     }
@@ -159,8 +194,10 @@ impl<'a> Redaction<'a> {
     fn mask_hidden_text(&mut self, section: &DeckSection<'_>, deck: &SlideDeck<'_>) {
         for (range, kind) in &section.hidden_text.pieces {
             self.is_private[range.clone()].fill(true);
-            if let HiddenKind::Mark(spelling) = kind {
-                self.replace(range.clone(), *spelling);
+            match *kind {
+                HiddenKind::Mark(AS_WRITTEN) => self.replace(range.clone(), &section.text[range.clone()]),
+                HiddenKind::Mark(spelling) => self.replace(range.clone(), spelling),
+                HiddenKind::Aside | HiddenKind::Dropped | HiddenKind::Concealed => {}
             }
         }
 
@@ -171,16 +208,16 @@ impl<'a> Redaction<'a> {
                 self.is_private[offset..offset + line.len()].fill(true);
             }
             if role == NoteDivLineRole::Fence && is_opening_fence(line.trim()) {
-                let indentation = line.len() - line.trim_start().len();
-                self.replace(offset + indentation..offset + line.trim_end().len(), "::: notes");
+                let fence_start = line.find(':').unwrap_or(0);
+                self.replace(offset + fence_start..offset + line.trim_end().len(), "::: notes");
             }
             offset += line.len();
         }
     }
 
-    /// Empties all comments, and removes the attributes of private tags.
-    fn simplify_markup(&mut self, events: &[MarkdownEvent<'_>]) {
-        let closed_tags = find_closed_tags(self.text);
+    /// Empties all comments, and removes the attributes of private tags. `closed_tags` are those of the
+    /// whole lecture, because a hidden element can end on a later slide.
+    fn simplify_markup(&mut self, events: &[MarkdownEvent<'_>], closed_tags: &BTreeSet<String>) {
         for range in find_markup(self.text, events) {
             let html = &self.text[range.clone()];
             if let Some(comment) = extract_comment_text(html) {
@@ -191,8 +228,29 @@ impl<'a> Redaction<'a> {
             // reveal.js also takes speaker notes from an attribute.
             let tag = HtmlTag::parse(html);
             let is_private = self.is_private[range.start] || tag.find_attribute("data-notes").is_some();
-            if is_private && !tag.is_text(&closed_tags) {
+            if is_private && !tag.is_text(closed_tags) {
                 self.replace(range, tag.to_plainest_html());
+            }
+        }
+    }
+
+    /// Keeps the `^` of each footnote, and its label if public text cites it.
+    fn keep_footnotes(&mut self, events: &[MarkdownEvent<'_>]) {
+        let mut public_labels = BTreeSet::new();
+        for (event, range) in events {
+            if let Event::FootnoteReference(label) = event
+                && !self.is_private[range.start]
+            {
+                public_labels.insert(label.to_lowercase());
+            }
+        }
+
+        for (event, range) in events {
+            if let Event::Start(Tag::FootnoteDefinition(label)) = event {
+                let is_cited = public_labels.contains(&label.to_lowercase());
+                let last_public = if is_cited { ']' } else { '^' };
+                let len = self.text[range.clone()].find(last_public).unwrap_or(0);
+                self.is_private[range.start..=range.start + len].fill(false);
             }
         }
     }
@@ -298,6 +356,10 @@ fn find_item_number(item: &str) -> Range<usize> {
 fn mask_comment(html: &str, comment: &str) -> String {
     if has_reveal_attributes(html) && is_tool_directive(comment) {
         "<!-- .element: -->".to_owned()
+    } else if let Some(is_hiding) = evaluate_class_comment(comment) {
+        format!("<!-- class: {} -->", if is_hiding { "hidden" } else { MASK })
+    } else if is_slide_end_comment(comment) {
+        format!("<!-- {MASK}{SLIDE_END_COMMAND} -->")
     } else if is_tool_directive(comment) {
         "<!-- -->".to_owned()
     } else {

@@ -2,12 +2,17 @@
 //!
 //! They look like YAML, but a YAML parser would change the slides of stored links. It rejects
 //! `title: Raft: an introduction`, and accepts `marp: true # on`, which has never selected Marp.
+//! So `yaml` only decides what the settings hide.
 
 use std::ops::Range;
 
 use pulldown_cmark::{Event, Options, Parser, Tag};
 
+use super::conditions::{
+    HIDING_KEYS, HidingSetting, SLIDEV_HIDING_KEYS, Visibility, find_hiding_class, find_hiding_setting,
+};
 use super::html::{describe_unshown_setting, is_in_word_list};
+use super::yaml::{continues_setting, parse_settings};
 use crate::teaching::slides::AuthorFinding;
 
 /// Front matter settings that only presentation tools have. Any document can have a `title`.
@@ -22,13 +27,11 @@ pub(super) const SLIDEV_SLIDE_SETTINGS: &str = "\
 /// for raft-play.
 const PRESENTATION_THEMES: &str = "\
     beige black blood dracula gaia league moon night serif seriph simple sky solarized uncover white";
-/// Settings, without spaces, that hide a slide in Slidev or remark.js.
-const HIDING_SETTINGS: &str = "disabled:true exclude:true hidden:true hide:true";
 /// The settings that presenterm shows below the title.
 const DETAIL_SETTINGS: &str = "sub_title event location date author authors";
 /// The other settings in front matter whose values change the slides.
 const EFFECTIVE_SETTINGS: &str =
-    "end_slide_shorthand execute format headingDivider marp options output theme title type";
+    "end_slide_shorthand execute format headingDivider marp notesSeparator options output theme title type";
 
 /// The settings between two `---` at the very top of a lecture.
 #[derive(Default)]
@@ -99,13 +102,14 @@ impl<'a> FrontMatter<'a> {
         false
     }
 
-    /// True if Quarto leaves out the source of executable code, as it does by default in reveal.js.
-    pub(super) fn hides_code(&self) -> bool {
-        let mut settings = self.text.lines().map(|line| strip_comment(line).trim());
-        match settings.find_map(|setting| setting.strip_prefix("echo:")) {
-            Some(value) => value.trim() == "false",
-            None => self.text.contains("format:") && self.text.contains("revealjs"),
-        }
+    /// Finds the setting that hides the first slide.
+    pub(super) fn find_hiding_setting(&self) -> Option<HidingSetting> {
+        find_hiding_setting(&parse_settings(self.text), SLIDEV_HIDING_KEYS)
+    }
+
+    /// True if a class hides the slides.
+    pub(super) fn has_hiding_class(&self) -> bool {
+        find_hiding_class(&parse_settings(self.text), "class").is_some()
     }
 
     /// Returns a remark for each setting, such as `footer`, whose content the slides don't show.
@@ -149,26 +153,14 @@ impl<'a> FrontMatter<'a> {
     }
 }
 
-/// True for a setting that hides a slide, such as `hide: true`.
+/// True for a line such as `hide: true`, which hides a slide beyond doubt if it is in its settings.
 pub(super) fn is_hiding_setting(line: &str) -> bool {
-    let setting: String = strip_comment(line)
-        .to_ascii_lowercase()
-        .split_whitespace()
-        .collect();
-    is_in_word_list(&setting.replace(['"', '\''], ""), HIDING_SETTINGS)
-}
-
-/// True if Slidev's settings hide the slide below them. remark.js's `exclude` is on the slide itself.
-pub(super) fn has_hiding_setting(settings: &str) -> bool {
-    // An indented line belongs to the setting above it.
-    let is_for_slidev = |line: &str| !line.starts_with(char::is_whitespace) && !line.starts_with("exclude");
-    settings
-        .lines()
-        .any(|line| is_for_slidev(line) && is_hiding_setting(line))
+    let setting = find_hiding_setting(&parse_settings(line), HIDING_KEYS);
+    setting.is_some_and(|setting| setting.visibility == Visibility::Hidden)
 }
 
 /// Returns a line of settings without its comment. `"a # b"` in quotes and `Lecture #3` have none.
-fn strip_comment(line: &str) -> &str {
+pub(super) fn strip_comment(line: &str) -> &str {
     let value = line.split_once(':').map_or(line, |(_, value)| value).trim_start();
     let quoted_len = match value.chars().next() {
         Some(quote @ ('"' | '\'')) => value[1..].find(quote).unwrap_or(0),
@@ -192,12 +184,13 @@ pub(super) fn find_public_text_of_settings(settings: &str, is_front_matter: bool
     let mut offset = 0;
     let mut has_effect = false;
     for line in settings.split_inclusive('\n') {
-        // An indented line, an item or a comment belongs to the setting above it.
         let mut name = "";
         if line.starts_with(char::is_alphabetic) {
             name = line.split_once(':').map_or("", |(name, _)| name);
             let is_read = is_in_word_list(name, EFFECTIVE_SETTINGS) || is_in_word_list(name, DETAIL_SETTINGS);
-            has_effect = (is_front_matter && is_read) || is_hiding_setting(line);
+            has_effect = is_front_matter && (is_read || is_hiding_setting(line));
+        } else if !continues_setting(line) {
+            has_effect = false;
         }
 
         // `...` can end the front matter.
