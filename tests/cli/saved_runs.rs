@@ -511,3 +511,22 @@ fn a_save_gets_the_lowest_version_that_can_express_it() {
         std::fs::remove_file(copy).unwrap();
     }
 }
+
+#[test]
+fn counts_of_requests_survive_time_travel() {
+    for (lines, asked) in [
+        ("write y=2\ncompare main", 2),
+        ("write y=2\nwrite z=3\nundo", 2),
+        ("redo", 2),
+        ("", 1),
+    ] {
+        let lines = format!("write x=1\nwrite y=1\nundo\n{lines}\nstatus json\n");
+        let folder = tempfile::tempdir().unwrap();
+        let ran = crate::common::program::piped(&folder, &["--repl", "--seed", "42"], &lines);
+        assert_eq!(
+            ran.status()["clients"],
+            serde_json::json!({"asked": asked, "answered": asked, "unknown": 0, "waiting": 0}),
+            "{lines}"
+        );
+    }
+}

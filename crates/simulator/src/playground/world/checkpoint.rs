@@ -1,20 +1,22 @@
 //! Checkpoints: copies of a world to which time travel can return exactly.
 //!
 //! A checkpoint contains a [`WorldImage`], as a save does. In addition it
-//! contains the memory of the checks, and the number of events executed at its time.
+//! contains the memory of the checks, the counts of requests, and the number of events executed at
+//! its time.
 
 use raft_server::machine::Inspect;
 
 use super::calls::Calls;
 use super::checks::SafetyChecks;
 use super::programs::ProgramsCheckpoint;
-use super::{ImageError, World, WorldImage};
+use super::{ImageError, Requests, World, WorldImage};
 
 /// A copy of a world. It contains no state machines. They are restored from snapshots and logs.
 #[derive(Clone)]
 pub struct Checkpoint {
     image: WorldImage,
     carried_out: u32,
+    requests: Requests,
     checks: SafetyChecks,
     calls: Option<Calls>,
     programs: Option<ProgramsCheckpoint>,
@@ -57,6 +59,7 @@ impl<M: Inspect + Default> World<M> {
         Ok(Checkpoint {
             image: self.image_without_programs()?,
             carried_out: self.carried_out,
+            requests: self.requests,
             checks: self.checks.clone(),
             calls: self.calls.clone(),
             programs: self.programs_checkpoint(),
@@ -80,6 +83,7 @@ impl<M: Inspect + Default> World<M> {
 
         restored.machine_vtable = self.machine_vtable;
         restored.carried_out = checkpoint.carried_out;
+        restored.requests = checkpoint.requests;
         restored.checks = checkpoint.checks.clone();
         restored.calls.clone_from(&checkpoint.calls);
         restored.is_halted = checkpoint.image.is_halted;
