@@ -19,11 +19,13 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::save::SaveFolders;
 use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::text::read_text;
+use raft_play_files::save::{SaveError, SaveFolders};
 use raft_play_files::teaching::homework::{Solution, TaskText};
 use raft_play_files::teaching::slides::{
-    ClusterOrigin, ParsedCommandScript, SlideAddress, SlideContentProblem,
+    ClusterOrigin, LECTURE_BYTES_MAX, ParsedCommandScript, SlideAddress, SlideContentProblem,
+    has_markdown_extension,
 };
 
 pub(super) use self::args::StartArgs;
@@ -132,8 +134,16 @@ impl RunStartSpec {
             super::print_warning(warning);
         }
 
-        start.set_only_subject(subjects)?;
-        start.check_option_conflicts(save_folders, args.has_programs)?;
+        // An option can't contradict a file that does not open, so that problem comes first.
+        let conflict_result = start
+            .set_only_subject(&subjects)
+            .and_then(|()| start.check_option_conflicts(save_folders, args.has_programs));
+        if let Err(conflict) = conflict_result {
+            for named in &subjects {
+                named.check_file_opens(save_folders)?;
+            }
+            return Err(conflict);
+        }
         if start.commands.is_some() {
             start.move_do_lines_into_script(save_folders)?;
         }
@@ -312,8 +322,8 @@ impl RunStartSpec {
 
     /// Sets the subject, if there is one. Fails if there are several, or if it contradicts
     /// `--nodes`.
-    fn set_only_subject(&mut self, subjects: Vec<NamedSubject>) -> Result<(), CliError> {
-        let mut subjects = subjects.into_iter();
+    fn set_only_subject(&mut self, subjects: &[NamedSubject]) -> Result<(), CliError> {
+        let mut subjects = subjects.iter();
         let Some(NamedSubject { name, subject }) = subjects.next() else {
             return Ok(());
         };
@@ -330,7 +340,7 @@ impl RunStartSpec {
             )));
         }
 
-        self.subject = subject;
+        self.subject = subject.clone();
         Ok(())
     }
 
@@ -391,6 +401,21 @@ impl NamedSubject {
             name: name.into(),
             subject,
         }
+    }
+
+    /// Reads the subject's file, if it has one that was not read yet.
+    fn check_file_opens(&self, save_folders: &SaveFolders) -> Result<(), CliError> {
+        match &self.subject {
+            RunSubject::Save(name) => drop(save_folders.load_run(name)?),
+            RunSubject::Slides(name) if has_markdown_extension(name) && !Path::new(name).exists() => {
+                read_text(Path::new(name), LECTURE_BYTES_MAX).map_err(|source| SaveError::Text {
+                    path: name.into(),
+                    source,
+                })?;
+            }
+            _ => {}
+        }
+        Ok(())
     }
 }
 

@@ -302,3 +302,23 @@ fn table_with_numbered_rows_is_rejected_with_a_valid_example() {
     );
     assert_eq!(ran("S").json()[0]["nodes"].as_array().unwrap().len(), 3);
 }
+
+#[test]
+fn missing_file_is_reported_before_a_conflict_with_an_option() {
+    let folder = tempfile::tempdir().unwrap();
+    for (command, plain_command) in [
+        ("run missing.ron --nodes 3", "run missing.ron"),
+        ("check week/missing --nodes 3", "check week/missing"),
+        ("run missing.ron --logs 1/1", "run missing.ron"),
+    ] {
+        let ran = run(&folder, command);
+        assert_eq!(
+            (ran.code, ran.error),
+            (2, run(&folder, plain_command).error),
+            "{command}"
+        );
+    }
+
+    let error = run(&folder, "run missing.md --seed 3").error;
+    assert!(error.contains("missing.md: it can't be read"), "{error}");
+}
