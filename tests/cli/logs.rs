@@ -499,3 +499,64 @@ fn a_comment_does_not_change_the_format_of_a_history() {
         1
     );
 }
+
+/// Encodes a text in Latin-1.
+fn latin_1(text: &str) -> Vec<u8> {
+    text.chars()
+        .map(|character| u8::try_from(character).unwrap())
+        .collect()
+}
+
+#[test]
+fn values_of_a_history_in_latin_1_stay_different() {
+    let native = r#"(history: 1, operations: [
+        (client: 1, at: 1, do: Set("x", "Müller"), until: 2, answer: Done),
+        (client: 1, at: 3, do: Get("x"), until: 4, answer: Value("READ")),
+    ])"#;
+    let jepsen = "{:process 0, :type :invoke, :f :write, :value \"Müller\"}\n\
+                  {:process 0, :type :ok, :f :write, :value \"Müller\"}\n\
+                  {:process 0, :type :invoke, :f :read, :value nil}\n\
+                  {:process 0, :type :ok, :f :read, :value \"READ\"}\n";
+    for history in [native, jepsen] {
+        for (read_value, code) in [("Müller", 0), ("Möller", 1)] {
+            let folder = folder_with(&[("history", latin_1(&history.replace("READ", read_value)))]);
+            let ran = run(folder, "check-history history");
+            assert_eq!(ran.code, code, "{read_value}: {}{}", ran.out, ran.error);
+        }
+    }
+}
+
+#[test]
+fn damaged_utf_16_is_refused_unless_only_its_end_is_cut() {
+    let whole = utf16(ELECTION);
+    assert_eq!(
+        replayed([&whole[..], b"{"].concat())[0]["nodes"],
+        replayed(ELECTION)[0]["nodes"]
+    );
+
+    let with_lone_surrogate = [&whole[..4], b"\x00\xd8", &whole[4..]].concat();
+    let ran = run(folder_with(&[("log", with_lone_surrogate)]), "replay log");
+    assert!(
+        ran.code == 2 && ran.error.contains("line 1 is not text"),
+        "{}",
+        ran.error
+    );
+}
+
+#[test]
+fn commands_and_servers_of_a_log_in_latin_1_stay_different() {
+    let committed = |server: &str, command: &str| {
+        let state =
+            format!(r#""currentTerm": 1, "log": [{{"term": 1, "command": "{command}"}}], "commitIndex": 1"#);
+        format!("ÿ{{\"server\": \"{server}\", \"state\": {{{state}}}}}ÿ\n")
+    };
+    let replay =
+        |command| replayed(latin_1(&(committed("Kö", "Müller") + &committed("Kü", command)))).remove(0);
+
+    let same = replay("Müller");
+    assert_eq!(
+        (violated(&same).len(), same["names"].as_array().unwrap().len()),
+        (0, 2)
+    );
+    assert_eq!(violated(&replay("Möller")).first(), Some(&"LogMatching"));
+}

@@ -735,3 +735,22 @@ for line in sys.stdin:
     let failure = program.handle(Some(woken), &propose("x=2")).unwrap_err();
     assert!(format!("{failure:?}").contains("to `wake`"), "{failure:?}");
 }
+
+#[test]
+fn answer_that_is_not_utf_8_is_a_mistake() {
+    if lacks_python() {
+        return;
+    }
+    let script = r#"import sys
+sys.stdin.readline()
+sys.stdout.buffer.write(b'{"note": "M\xfcller"}\n')
+"#;
+    let folder = crate::common::program::folder_with(&[("latin.py", script)]);
+    let ran = crate::common::program::run(folder, &format!("lab 1 -- {} latin.py", python()));
+    assert!(
+        ran.out.contains("a line that is not UTF-8"),
+        "{}{}",
+        ran.out,
+        ran.error
+    );
+}

@@ -489,6 +489,7 @@ const CRATES: &[Crate] = &[
                     "http_server",
                     "raft_consensus",
                     "raft_play_files::recording",
+                    "raft_play_files::save::text",
                     "raft_server",
                 ],
                 never: SCREENS,

@@ -25,6 +25,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use raft_play_files::save::text::escape_invalid_utf8;
 use regex::Regex;
 use serde::Deserialize;
 use tempfile::TempDir;
@@ -262,11 +263,11 @@ fn write_file(path: &Path, text: &str) -> Result<(), GoLabError> {
     fs::write(path, text).map_err(to_error)
 }
 
-/// Reads a text file, and replaces invalid UTF-8.
+/// Reads a text file, and escapes invalid UTF-8.
 fn read_file(path: &Path) -> Result<String, GoLabError> {
     let bytes = fs::read(path).map_err(|source| GoLabError::Read {
         path: path.to_owned(),
         source,
     })?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(escape_invalid_utf8(&bytes))
 }

@@ -1,12 +1,20 @@
 //! Text that another program has printed, as terminals and test runners leave it.
 
 use std::path::Path;
+use std::sync::LazyLock;
 
 use raft_play_files::save::TextError;
 use raft_play_files::save::text::{read_output, tidy};
+use regex::Regex;
 
 /// Maximum number of line numbers that a message lists.
 const LISTED_LINES_MAX: usize = 10;
+
+/// Matches a line that has escaped bytes around a JSON object, or nothing else. The group is the
+/// object. In any other line, such bytes can be part of a value.
+static STRAY_BYTES: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(?:\x{fffd}[0-9A-F]{2})*(\{.*\})?(?:\x{fffd}[0-9A-F]{2})*$").expect("a valid pattern")
+});
 
 /// Reads a log of up to `max_bytes`, and strips colour codes and stray bytes from it. Line numbers
 /// don't change.
@@ -21,8 +29,11 @@ pub fn read_clean_text(path: &Path, max_bytes: u64) -> Result<String, TextError>
 
     let mut clean_text = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
-        let visible_text = anstream::adapter::strip_str(line.trim_end_matches('\n')).to_string();
-        clean_text += &tidy(visible_text.trim_matches(char::REPLACEMENT_CHARACTER).to_owned());
+        let mut visible_text = anstream::adapter::strip_str(line.trim_end_matches('\n')).to_string();
+        if visible_text.contains(char::REPLACEMENT_CHARACTER) {
+            visible_text = STRAY_BYTES.replace(&visible_text, "$1").into_owned();
+        }
+        clean_text += &tidy(visible_text);
         if line.ends_with('\n') {
             clean_text.push('\n');
         }

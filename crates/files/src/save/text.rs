@@ -4,10 +4,12 @@
 //! don't tell them apart: `Łódź` in Windows-1250 is `£ódŸ` in Windows-1252.
 
 use std::borrow::Cow;
+use std::fmt::Write as _;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use encoding_rs::{Encoding, UTF_8};
 use raft_play_syntax::past;
 
 /// Path that means standard input.
@@ -77,13 +79,67 @@ pub fn read_text(path: &Path, max_bytes: u64) -> Result<String, TextError> {
     text_of(&read_bytes(path, max_bytes)?)
 }
 
-/// Like [`read_text`], for the output of a program. Invalid bytes become `U+FFFD`.
+/// Like [`read_text`], for the output of a program. Bytes that are not UTF-8 are
+/// [escaped](escape_invalid_utf8).
 pub fn read_output(path: &Path, max_bytes: u64) -> Result<String, TextError> {
     let bytes = read_bytes(path, max_bytes)?;
     reject_compressed(&bytes)?;
 
-    let (text, _) = decode_lossily(&bytes);
-    Ok(normalize_line_endings(text.into_owned()))
+    let text = match Encoding::for_bom(&bytes) {
+        None => escape_invalid_utf8(&bytes),
+        Some((encoding, mark_length)) if encoding == UTF_8 => escape_invalid_utf8(&bytes[mark_length..]),
+        // UTF-16 can end in half a character, if its writer was killed. Other damage is refused.
+        Some(_) => {
+            let whole_units = &bytes[..bytes.len() - bytes.len() % 2];
+            match decode_lossily(whole_units) {
+                (text, false) => text.into_owned(),
+                (_, true) => decode_text(whole_units)?,
+            }
+        }
+    };
+    Ok(normalize_line_endings(text))
+}
+
+/// Converts bytes to text so that different bytes give different texts. An invalid byte becomes
+/// `U+FFFD` and its two hexadecimal digits: `Müller` in Latin-1 gives `M�FCller`.
+pub fn escape_invalid_utf8(bytes: &[u8]) -> String {
+    const MARK: &str = "\u{fffd}";
+    let push_escapes = |text: &mut String, bytes: &[u8]| {
+        for byte in bytes {
+            let _ = write!(text, "{MARK}{byte:02X}");
+        }
+    };
+
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        let mut pieces = chunk.valid().split(MARK);
+        text.extend(pieces.next());
+        for piece in pieces {
+            // A real `U+FFFD` is escaped only if it would look like an escape.
+            let looks_escaped = matches!(
+                piece.as_bytes(),
+                [b'8'..=b'9' | b'A'..=b'F', b'0'..=b'9' | b'A'..=b'F', ..]
+            );
+            if looks_escaped {
+                push_escapes(&mut text, MARK.as_bytes());
+            } else {
+                text.push_str(MARK);
+            }
+            text.push_str(piece);
+        }
+        push_escapes(&mut text, chunk.invalid());
+    }
+    text
+}
+
+/// Converts a path to a text that can be compared with others. Bytes that are not UTF-8 are
+/// [escaped](escape_invalid_utf8).
+pub fn path_to_text(path: impl AsRef<Path>) -> String {
+    let path = path.as_ref().as_os_str();
+    match path.to_str() {
+        Some(text) => text.to_owned(),
+        None => escape_invalid_utf8(path.as_encoded_bytes()),
+    }
 }
 
 /// Like [`read_text`], without decoding.
@@ -147,7 +203,7 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, TextError> {
 
 /// Returns the text, and true if invalid bytes have become `U+FFFD` in it.
 fn decode_lossily(bytes: &[u8]) -> (Cow<'_, str>, bool) {
-    let (text, _, has_errors) = encoding_rs::UTF_8.decode(bytes);
+    let (text, _, has_errors) = UTF_8.decode(bytes);
     (text, has_errors)
 }
 
@@ -253,6 +309,22 @@ mod tests {
                 matches!(result, Err(TextError::NotText { line }) if line == expected_line),
                 "{bytes:?}: {result:?}"
             );
+        }
+    }
+
+    #[test]
+    fn different_bytes_are_escaped_as_different_texts() {
+        assert_eq!(escape_invalid_utf8(b"M\xfcller"), "M\u{fffd}FCller");
+        assert_eq!(escape_invalid_utf8("grün\u{fffd}!".as_bytes()), "grün\u{fffd}!");
+
+        // All sequences of up to five of these bytes, which include those of `U+FFFD`.
+        let mut inputs = vec![Vec::new()];
+        let mut texts = std::collections::BTreeSet::new();
+        while let Some(input) = inputs.pop() {
+            assert!(texts.insert(escape_invalid_utf8(&input)), "{input:?}");
+            if input.len() < 5 {
+                inputs.extend(b"\xef\xbf\xbd\xfcFCE".map(|byte| [&input[..], &[byte]].concat()));
+            }
         }
     }
 

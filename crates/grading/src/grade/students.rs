@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use raft_play_files::save::text::path_to_text;
 use raft_play_files::teaching::homework::solution::fit::SolutionTaskFit;
 use regex::Regex;
 
@@ -50,7 +51,7 @@ impl SubmissionOwner {
     /// the later components, so they can't change the result.
     pub fn from_path(path: &Path, roster: &Roster) -> Option<Self> {
         path.iter()
-            .find_map(|component| Self::parse_path_component(&component.to_string_lossy(), roster))
+            .find_map(|component| Self::parse_path_component(&path_to_text(component), roster))
     }
 
     /// Parses e.g. `Anna Meier_17_assignsubmission_file` from Moodle, or `meieranna_17_4711_hw.ron`

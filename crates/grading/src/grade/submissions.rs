@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
+use raft_play_files::save::text::{bytes_of, path_to_text, read_bytes, text_of};
 use raft_play_files::teaching::homework::solution::fit::SolutionTaskFit;
 use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use zip::ZipArchive;
@@ -132,7 +132,7 @@ pub fn collect_submissions<'a>(
             .push(submission);
     }
     for (argument_index, submissions) in by_argument {
-        collector.add_without_attachments(submissions, &paths[argument_index]);
+        collector.add_without_attachments(submissions, path_to_text(&paths[argument_index]).as_ref());
     }
 
     collector.submissions =
@@ -208,11 +208,14 @@ impl SubmissionCollector<'_> {
 
     /// Adds a submission that holds an error instead of a solution.
     fn add_error(&mut self, path: &Path, reason: impl std::fmt::Display) {
-        self.add_submission(path, Err(format!("{}: {reason}", path.display())));
+        self.add_submission(path, Err(format!("{}: {reason}", path_to_text(path))));
     }
 
     fn find_owner(&self, path: &Path) -> Option<SubmissionOwner> {
-        let relative_path = path.strip_prefix(&self.ignored_prefix).unwrap_or(path);
+        let path = PathBuf::from(path_to_text(path));
+        let relative_path = path
+            .strip_prefix(path_to_text(&self.ignored_prefix))
+            .unwrap_or(&path);
         SubmissionOwner::from_path(relative_path, self.roster)
     }
 
@@ -229,7 +232,7 @@ impl SubmissionCollector<'_> {
         };
 
         self.submissions.push(Submission {
-            file: path.display().to_string(),
+            file: path_to_text(path),
             solution: script,
             owner,
             name_match,
@@ -247,7 +250,7 @@ impl SubmissionCollector<'_> {
     }
 
     fn skip_system_file(&mut self, path: &Path) {
-        let mut file = path.display().to_string();
+        let mut file = path_to_text(path);
         if let Some(owner) = self.find_owner(path) {
             file = owner.anonymize_path(&file);
         }
@@ -363,7 +366,7 @@ impl SubmissionCollector<'_> {
     /// Adds each file in an archive, and an error for each of its empty folders.
     fn add_archive_entries(&mut self, path: &Path, mut archive: ZipArchive<impl Read + Seek>, depth: usize) {
         let first_new_index = self.submissions.len();
-        let mut folders = BTreeSet::from([path.to_owned()]);
+        let mut folders = BTreeSet::from([PathBuf::from(path_to_text(path))]);
 
         for index in 0..archive.len() {
             // The name is only displayed, and never opened. PowerShell writes backslashes.
@@ -372,7 +375,7 @@ impl SubmissionCollector<'_> {
                 .and_then(Result::ok)
                 .unwrap_or_default();
             let name = raw_name.replace('\\', "/");
-            let entry_path = PathBuf::from(format!("{}/{}", path.display(), name.trim_end_matches('/')));
+            let entry_path = PathBuf::from(format!("{}/{}", path_to_text(path), name.trim_end_matches('/')));
 
             if is_system_file(name.as_ref()) {
                 self.skip_system_file(&entry_path);

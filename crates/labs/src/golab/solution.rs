@@ -7,6 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use raft_play_files::save::text::path_to_text;
 use regex::{Captures, Regex};
 
 use super::{GoLabError, compile_regex, read_file, write_file};
@@ -82,8 +83,8 @@ fn read_go_package(folder: &Path) -> Result<GoPackage, GoLabError> {
     for path in list_visible_entries(folder)? {
         let is_go_file = path.is_file() && path.extension().is_some_and(|extension| extension == "go");
         if is_go_file {
-            let file_name = path.file_name().unwrap_or_default().to_string_lossy();
-            package.insert(file_name.into_owned(), read_file(&path)?);
+            let file_name = path_to_text(path.file_name().unwrap_or_default());
+            package.insert(file_name, read_file(&path)?);
         }
     }
     Ok(package)

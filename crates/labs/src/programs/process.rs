@@ -181,6 +181,8 @@ enum ProgramOutput {
     Line(String),
     /// Text that the program printed in addition to its answer.
     Surplus(String),
+    /// An answer with bytes that are not UTF-8. They have become `U+FFFD`.
+    NotUtf8(String),
     /// A line longer than [`LINE_MAX`].
     TooLong,
     /// The program has exited, or closed its standard output.
@@ -293,6 +295,10 @@ impl ProgramProcess {
             }
             ProgramOutput::Surplus(line) => Err(format!(
                 "printed more than its answer to `{event_name}`. Print everything else to standard error. The line: {}",
+                shorten_line(&line)
+            )),
+            ProgramOutput::NotUtf8(line) => Err(format!(
+                "answered `{event_name}` with a line that is not UTF-8. Set the encoding of its standard output. The line: {}",
                 shorten_line(&line)
             )),
             ProgramOutput::TooLong => Err(format!(
@@ -437,7 +443,11 @@ fn read_answer_line(stdout: &mut BufReader<ChildStdout>, expects_more_answers: b
     let to_text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_end().to_owned();
     let following_output = stdout.buffer();
     if following_output.is_empty() || expects_more_answers {
-        return ProgramOutput::Line(to_text(&line));
+        // Replacing the invalid bytes could make two different commands equal.
+        return match str::from_utf8(&line) {
+            Ok(text) => ProgramOutput::Line(text.trim_end().to_owned()),
+            Err(_) => ProgramOutput::NotUtf8(to_text(&line)),
+        };
     }
 
     // The program printed too much. Report the part that does not look like the answer.

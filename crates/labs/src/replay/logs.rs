@@ -4,6 +4,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use raft_play_files::save::text::path_to_text;
 use raft_simulator::playground::{RecordedPrint, Recording};
 
 use super::builder::{LocatedEvent, LogLineError, build_run};
@@ -61,7 +62,7 @@ pub struct LoggedRun {
 pub fn read_log_files(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
     let mut files = Vec::new();
     for path in paths {
-        let name = path.display().to_string();
+        let name = path_to_text(path);
         let text = output::read_clean_text(path, BYTES_MAX).map_err(|error| ReplayError::File {
             path: name.clone(),
             problem: error.to_string(),

@@ -222,7 +222,8 @@ impl StateMachine for KeyValue {
 
     /// Answers `get x` or `x` with the value, or `none`.
     fn query(&self, query: &[u8]) -> Bytes {
-        let text = String::from_utf8_lossy(query);
+        // Bytes that are not UTF-8 name no key.
+        let text = std::str::from_utf8(query).unwrap_or_default();
         let words: Vec<&str> = text.split_whitespace().collect();
         let answer = match words[..] {
             ["get", key] | [key] => self.value(key).unwrap_or("none").to_owned(),
@@ -294,6 +295,13 @@ mod tests {
         let mut store = KeyValue::default();
         let answer = |command: &&str| String::from_utf8(store.apply(command.as_bytes()).to_vec()).unwrap();
         commands.iter().map(answer).collect()
+    }
+
+    #[test]
+    fn query_that_is_not_utf_8_finds_no_key() {
+        let mut store = KeyValue::default();
+        store.apply("\u{fffd}=1".as_bytes());
+        assert!(store.query(b"\xff").starts_with(b"error: "));
     }
 
     #[test]

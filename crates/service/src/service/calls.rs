@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use raft_play_files::recording::{CallAction, CallEnd, ClientCall};
+use raft_play_files::save::text::escape_invalid_utf8;
 use raft_server::unix_time;
 use tokio::sync::watch;
 
@@ -107,13 +108,36 @@ impl Drop for PendingClientCall {
     }
 }
 
-/// Returns the beginning of a key or a value as text.
+/// Returns the beginning of a key or a value as text. Observers compare these texts.
 pub(super) fn shortened_text(bytes: &[u8]) -> String {
-    // A character has at most 4 bytes in UTF-8.
-    let text = String::from_utf8_lossy(&bytes[..bytes.len().min(4 * TEXT_MAX)]);
-    let mut shortened: String = text.chars().take(TEXT_MAX).collect();
-    if shortened.len() < bytes.len() && text.chars().count() > TEXT_MAX {
+    // A character has at most 4 bytes in UTF-8. An invalid byte counts as one character.
+    let chunks = bytes[..bytes.len().min(4 * TEXT_MAX)].utf8_chunks();
+    let character_lengths = chunks.flat_map(|chunk| {
+        let invalid_lengths = std::iter::repeat_n(1, chunk.invalid().len());
+        chunk.valid().chars().map(char::len_utf8).chain(invalid_lengths)
+    });
+    let length: usize = character_lengths.take(TEXT_MAX).sum();
+
+    let mut shortened = escape_invalid_utf8(&bytes[..length]);
+    if length < bytes.len() {
         shortened.push('…');
     }
     shortened
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_values_stay_different_and_long_ones_are_cut() {
+        assert_ne!(shortened_text(b"M\xfcller"), shortened_text(b"M\xf6ller"));
+
+        let longest = "😀".repeat(TEXT_MAX);
+        assert_eq!(shortened_text(longest.as_bytes()), longest);
+        assert_eq!(
+            shortened_text(format!("{longest}a").as_bytes()),
+            format!("{longest}…")
+        );
+    }
 }

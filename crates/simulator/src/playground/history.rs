@@ -76,7 +76,7 @@ fn parse_operation(call: &Call) -> Option<Operation> {
             Some(command_operation(command, call.called))
         }
         Asked::Query(query) => {
-            let text = String::from_utf8_lossy(query);
+            let text = std::str::from_utf8(query).ok()?;
             let words: Vec<&str> = text.split_whitespace().collect();
             match words[..] {
                 ["get", key] | [key] => {
