@@ -12,6 +12,11 @@ use crate::common::program::{folder_with, run, utf16};
 const RIGHT: &str = include_str!("../cases/two-down-right.ron");
 const WRONG: &str = include_str!("../cases/two-down-wrong.ron");
 
+/// Returns [`RIGHT`] without the answer that a teacher must mark. So its 4 of 5 points are final.
+fn without_open_answer() -> String {
+    RIGHT.replace("It waits.", "")
+}
+
 pub(super) fn zip(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     for (name, content) in files {
@@ -238,8 +243,11 @@ fn solution_for_a_renamed_and_edited_task_is_undecided_not_failed() {
 #[test]
 fn differing_canvas_grade_is_left_to_the_teacher_without_replace() {
     let sheet = |grade| format!("Student,ID,Section,Raft (8)\n    Points Possible,,,5\nAl,1,Main,{grade}\n");
-    for (grade, options, code) in [("3", "", 3), ("3", "--replace", 0), ("4.00", "", 0), ("", "", 0)] {
-        let files = [("class/al_1_9_s.ron", RIGHT), ("book.csv", &sheet(grade))];
+    for (grade, options, code) in [("3", "", 3), ("3", "--replace", 1), ("4.00", "", 1), ("", "", 1)] {
+        let files = [
+            ("class/al_1_9_s.ron", without_open_answer()),
+            ("book.csv", sheet(grade)),
+        ];
         let command = format!("grade two-down class --gradebook book.csv {options}");
         let ran = run(folder_with(&files), command.trim());
         assert_eq!(ran.code, code, "{grade} {options}: {}", ran.error);
@@ -262,7 +270,8 @@ fn solution_that_misses_a_corrected_goal_keeps_its_points() {
 
 /// Returns the files of a student, and the share of the points that a program can give.
 fn handed_in(student: usize) -> (Vec<(&'static str, Vec<u8>)>, Option<f64>) {
-    let right = ("s.ron", RIGHT.into());
+    let solution = &*without_open_answer();
+    let right = ("s.ron", solution.into());
     let notes = ("notes.pdf", b"%PDF\0".to_vec());
     match student % 6 {
         0 => (vec![right], Some(0.8)),
@@ -270,11 +279,14 @@ fn handed_in(student: usize) -> (Vec<(&'static str, Vec<u8>)>, Option<f64>) {
         2 => (
             vec![(
                 "s.zip",
-                zip(&[("a/s.ron", RIGHT), ("b/s.ron", RIGHT), ("README", "")]),
+                zip(&[("a/s.ron", solution), ("b/s.ron", solution), ("README", "")]),
             )],
             Some(0.8),
         ),
-        3 => (vec![("s.ron", RIGHT.replace("\"4\"", "\"5\"").into())], Some(0.6)),
+        3 => (
+            vec![("s.ron", solution.replace("\"4\"", "\"5\"").into())],
+            Some(0.6),
+        ),
         4 => (vec![notes, ("more.pdf", vec![0])], None),
         _ => (vec![right, ("old.ron", WRONG.into())], None),
     }
@@ -296,7 +308,7 @@ Participant 5,Bo Chan,Red,,5
         (&["明 王_3"], "王明", 1),
         (&["Red-Ann Lee_4", "Red-Bo Chan_5"], "Lee Ann", 2),
     ] {
-        let solution = RIGHT.replacen('(', &format!("(student: \"{signed}\", "), 1);
+        let solution = without_open_answer().replacen('(', &format!("(student: \"{signed}\", "), 1);
         let mut files = vec![("sheet.csv".to_owned(), sheet)];
         for folder in folders {
             files.push((format!("class/{folder}_assignsubmission_file/s.ron"), &solution));
@@ -310,13 +322,13 @@ Participant 5,Bo Chan,Red,,5
 
 #[test]
 fn gradebook_leaves_doubtful_and_locked_grades_empty() {
-    let with = |field: &str| RIGHT.replacen('(', &format!("({field}, "), 1);
+    let with = |field: &str| without_open_answer().replacen('(', &format!("({field}, "), 1);
     let students = [
         ("Anna", with("student: \"Anna\""), "Yes,"),
         ("Ben", with("student: \"Anna\""), "Yes,"),
         ("Cem", with("student: \"ninja\""), "Yes,Talk to me."),
         ("Dora", with("task: \"lost-value\""), "Yes,"),
-        ("Eva", RIGHT.to_owned(), "No,"),
+        ("Eva", without_open_answer(), "No,"),
     ];
     let mut sheet = "Identifier,Grade,Maximum grade,Grade can be changed,Feedback comments\n".to_owned();
     let mut files = Vec::new();
@@ -397,11 +409,7 @@ fn sixty_students_get_their_points_in_the_gradebooks_of_moodle_and_canvas() {
             .collect();
         assert_eq!(cells, expected, "{}", ran.error);
         assert_eq!(ran.error.matches("you must decide").count(), 20);
-        assert_eq!(
-            ran.out
-                .contains("3 of 5 points. Your teacher decides about 1 more. Missed: How many"),
-            heads == 1
-        );
+        assert_eq!(ran.out.contains("3 of 5 points. Missed: How many"), heads == 1);
         assert!(!ran.out.contains("Quiz"));
     }
     assert_eq!(

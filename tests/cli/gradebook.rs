@@ -128,6 +128,29 @@ fn anonymous_marking_prints_no_name() {
 }
 
 #[test]
+fn unmarked_answer_gives_no_grade_yet() {
+    let book =
+        "Identifier,Full name,Grade,Maximum grade,Feedback comments\nP 1,Al,,5,\nP 2,Bo,,5,\nP 3,Cy,,5,\n";
+    let solutions = [
+        ("Al_1@", "Al", ["2", "Quorum"]),
+        ("Bo_2@", "Bo", RIGHT),
+        ("Cy_3@", "Cy", ["3 servers need 2", ""]),
+    ];
+    let ran = run(class(book, &solutions), GRADE);
+    assert_eq!(
+        (ran.code, column(&ran.out, 2)),
+        (3, vec!["", "2.00", ""]),
+        "{}",
+        ran.error
+    );
+    assert!(
+        ran.error.contains("2 of the rows get no grade") && ran.error.contains("--answers"),
+        "{}",
+        ran.error
+    );
+}
+
+#[test]
 fn marks_survive_a_spreadsheet_and_late_submissions() {
     let book =
         "Identifier,Full name,Grade,Maximum grade,Feedback comments\nP 1,Al,,5,\nP 2,Bo,,5,\nP 3,Cy,,5,\n";
@@ -144,14 +167,12 @@ fn marks_survive_a_spreadsheet_and_late_submissions() {
     let table = fs::read_to_string(path("a.csv")).unwrap();
     assert_eq!(column(&table, 1), ["'=Quorum"]);
 
-    // The teacher has imported grades that were not final.
-    let early = run(&folder, GRADE);
-    assert!(
-        early.error.contains("2 of the rows are not final"),
-        "{}",
-        early.error
+    // The teacher has imported grades that were not final, as releases up to 0.2.0 wrote them.
+    let early = book.replace(
+        "Al,,5,",
+        "Al,2.00,5,[2 of 5 points. Your teacher decides about 3 more.]",
     );
-    fs::write(path("book.csv"), early.out).unwrap();
+    fs::write(path("book.csv"), early).unwrap();
 
     let key = column(&table, 5)[0];
     let saved = |points| {
@@ -424,6 +445,33 @@ fn a_broken_solution_gets_a_row_whatever_its_name_and_folder() {
         let ran = run(folder_with(&files), "grade t.ron class --format csv");
         assert_eq!(ran.out.matches("\nclass").count(), 4, "{}{}", ran.out, ran.error);
     }
+}
+
+/// Other systems don't allow such names.
+#[test]
+#[cfg(target_os = "linux")]
+fn folders_with_names_in_latin_1_stay_different() {
+    use std::os::unix::ffi::OsStrExt as _;
+
+    let good = solution("Al", RIGHT);
+    let files = [
+        (&b"t.ron"[..], TASK),
+        (b"class/Al/a.ron", &good),
+        (b"class/M\xfcller/a.ron", &good),
+        (b"class/M\xf6ller/essay.txt", "?"),
+    ];
+    let folder = folder_with(&files.map(|(name, text)| (std::ffi::OsStr::from_bytes(name), text)));
+
+    // Möller has no solution, so the essay must not be skipped as an attachment.
+    let ran = run(folder, "grade t.ron class --format csv");
+    assert_eq!(
+        column(&ran.out, 0),
+        [
+            "class/Al/a.ron",
+            "class/M\u{fffd}F6ller/essay.txt",
+            "class/M\u{fffd}FCller/a.ron"
+        ]
+    );
 }
 
 #[test]

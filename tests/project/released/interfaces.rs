@@ -271,7 +271,15 @@ fn gradebooks_get_the_same_points() {
             found = found.replace('\u{feff}', "");
         }
         assert_eq!(found.lines().next(), imported.lines().next());
-        assert_shows(&rows(&found), &rows(&imported), "");
+        if file.contains("7a663fb6") {
+            // Each solution has an unmarked answer, which that release counted as wrong. So no cell
+            // changes now.
+            let exported = fs::read_to_string(&export).unwrap();
+            assert_shows(&rows(&exported), &rows(&found), "");
+            assert_eq!(found.lines().count(), imported.lines().count());
+        } else {
+            assert_shows(&rows(&found), &rows(&imported), "");
+        }
     }
 }
 

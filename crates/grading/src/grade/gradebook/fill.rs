@@ -37,8 +37,6 @@ enum GradeWithheldReason<'a> {
     SeveralSubmissions,
     #[error("{0}")]
     Unrepeatable(&'a str),
-    #[error("an answer is unclear. --answers lets you mark it")]
-    UnclearAnswer,
     #[error("Moodle has locked this grade")]
     Locked,
     #[error("its comment has other points. Delete these from the comment")]
@@ -54,12 +52,12 @@ struct SubmissionRecipients<'a> {
 impl Gradebook {
     /// Fills in the points, scaled to the gradebook's maximum.
     ///
-    /// With `only_final`, a solution gets no grade until all its answers are marked. With
-    /// `overwrite`, grades that the teacher may have entered are replaced too.
+    /// A solution gets no grade until all its answers are marked. With `overwrite`, grades that the
+    /// teacher may have entered are replaced too.
     pub fn fill_in_grades(
         &mut self,
         rows: &[SubmissionGradeRow],
-        only_final: bool,
+        has_marking_table: bool,
         overwrite: bool,
     ) -> GradebookFillReport {
         let mut report = GradebookFillReport::default();
@@ -101,21 +99,15 @@ impl Gradebook {
             } else {
                 submission.find_reason_to_withhold(graded, same_author)
             };
-            match reason_to_withhold {
-                None => {}
-                // The teacher already has the marking table, so this only counts as open points.
-                Some(GradeWithheldReason::UnclearAnswer) if only_final => {}
-                Some(reason) => {
-                    report.leave_to_teacher(&format!("{}: {reason}{}", row.file, format_points_suffix(row)));
-                    continue;
-                }
+            if let Some(reason) = reason_to_withhold {
+                report.leave_to_teacher(&format!("{}: {reason}{}", row.file, format_points_suffix(row)));
+                continue;
             }
 
+            // A gradebook has no place for open points, so they would count as lost.
             if graded.point_totals().has_open_points() {
                 students_with_open_points += people.len();
-                if only_final {
-                    continue;
-                }
+                continue;
             }
             for person in people {
                 let cells = &mut self.sheet.rows[person.row];
@@ -125,7 +117,11 @@ impl Gradebook {
         }
 
         let students_without_submission = self.roster.people.len() - submission_count_by_row.len();
-        report.add_summary(students_without_submission, students_with_open_points, only_final);
+        report.add_summary(
+            students_without_submission,
+            students_with_open_points,
+            has_marking_table,
+        );
         report
     }
 }
@@ -168,7 +164,7 @@ impl GradebookFillReport {
         &mut self,
         students_without_submission: usize,
         students_with_open_points: usize,
-        only_final: bool,
+        has_marking_table: bool,
     ) {
         self.remarks.push(format!(
             "{} of the students got a grade",
@@ -190,17 +186,15 @@ impl GradebookFillReport {
         if students_with_open_points == 0 {
             return;
         }
-        if only_final {
-            self.needs_manual_grading = true;
-            self.remarks.push(format!(
-                "{students_with_open_points} of the rows get no grade until you have marked their answers"
-            ));
+        self.needs_manual_grading = true;
+        let advice = if has_marking_table {
+            ""
         } else {
-            self.remarks.push(format!(
-                "{students_with_open_points} of the rows are not final. To mark their open answers, \
-                 add --answers answers.csv"
-            ));
-        }
+            ". To do that, add --answers answers.csv"
+        };
+        self.remarks.push(format!(
+            "{students_with_open_points} of the rows get no grade until you have marked their answers{advice}"
+        ));
     }
 }
 
@@ -230,10 +224,11 @@ impl<'a> SubmissionRecipients<'a> {
         if graded.verdict().is_some() {
             return None;
         }
-        match &graded.grade.unrepeatable {
-            Some(explanation) => Some(GradeWithheldReason::Unrepeatable(explanation)),
-            None => Some(GradeWithheldReason::UnclearAnswer),
-        }
+        graded
+            .grade
+            .unrepeatable
+            .as_deref()
+            .map(GradeWithheldReason::Unrepeatable)
     }
 
     /// Compares this submission with those of other students that contain the same name.
