@@ -117,6 +117,12 @@ pub enum GradeFormat {
     Junit,
 }
 
+impl GradeFormat {
+    const fn is_table(self) -> bool {
+        matches!(self, Self::Csv | Self::Excel)
+    }
+}
+
 /// Threads of the servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Host {

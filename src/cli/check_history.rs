@@ -7,9 +7,9 @@ use std::process::ExitCode;
 use linearizability::{
     Action, Answer, Failure, Form, History, Limits, Outcome, Report, Stretch, Verdict, judge, shorten,
 };
-use raft_play_files::save;
+use raft_play_files::save::TextError;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{Overwrite, TextError};
 use raft_play_labs::output;
 use raft_simulator::explain::phrases::format_count;
 
@@ -136,7 +136,7 @@ pub(super) fn check_history(args: &CheckHistoryArgs, out: &mut impl Write) -> Re
 
     if let (Some(path), Some(counterexample)) = (&args.picture, &counterexample) {
         let svg = linearizability::svg(&history, counterexample);
-        let path = save::write_text(path, &svg, Overwrite::Replace)?;
+        let path = super::outputs::write_output(OutputKind::Counterexample, path, &svg)?;
         writeln!(out, "picture: {}", path.display())?;
     }
 

@@ -10,7 +10,8 @@ use std::thread;
 
 use clap::Args;
 use raft_play_files::save;
-use raft_play_files::save::{Overwrite, SavedRun};
+use raft_play_files::save::SavedRun;
+use raft_play_files::save::output::OutputKind;
 use raft_play_labs::programs::interrupt_on_signals;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -95,14 +96,11 @@ pub(super) fn run_experiment(args: &ExperimentArgs, out: &mut impl Write) -> Res
     let results = run_trials_with_progress(args, &experiment)?;
 
     if let Some(path) = &args.svg {
-        save::write_text(path, &svg::render_svg(&experiment, &results), Overwrite::Replace)?;
+        super::outputs::write_output(OutputKind::Plot, path, &svg::render_svg(&experiment, &results))?;
     }
     if let Some(path) = &args.csv {
-        save::write_text(
-            path,
-            &format_trials_as_csv(&experiment, &results)?,
-            Overwrite::Replace,
-        )?;
+        let table = format_trials_as_csv(&experiment, &results)?;
+        super::outputs::write_output(OutputKind::Trials, path, &table)?;
     }
     match args.format {
         Format::Text => {

@@ -11,6 +11,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::{Args, Subcommand};
+use raft_play_files::save::SaveFolders;
+use raft_play_files::save::output::OutputKind;
 use raft_play_labs::golab::CompiledGoLab;
 use raft_play_labs::programs::interrupt_on_signals;
 use raft_play_syntax::shell::join_nested_command;
@@ -150,7 +152,18 @@ fn build_server_and_print_usage(
     if args.vet {
         lab.run_go_vet()?;
     }
+
+    // Go writes the file, so its content is unknown until then.
+    let save_folders = SaveFolders::here();
+    super::outputs::warn_about_kept_copies(save_folders.keep_copy_if_edited(
+        OutputKind::GoProgram,
+        &args.out,
+        &[],
+    )?);
     lab.compile_server_program(&probe, &args.out)?;
+    if args.out.is_file() {
+        save_folders.remember_output(OutputKind::GoProgram, &args.out, &std::fs::read(&args.out)?);
+    }
 
     writeln!(out, "Understood, as MEANING=FIELD. --map corrects it:")?;
     for (name, fields) in &probe.fields {

@@ -33,8 +33,8 @@ Examples:
   raft-play --task lost-value --student anna        solve it; :script anna.ron saves the solution
   raft-play grade lost-value anna.ron               check each goal
   raft-play grade ./my-task.ron anna.ron --format json
-  raft-play grade lost-value class --format csv > grades.csv      a folder
-  raft-play grade lost-value class.zip --gradebook export.csv --answers answers.csv > import.csv
+  raft-play grade lost-value class --format csv --output grades.csv      a folder
+  raft-play grade lost-value class.zip --gradebook export.csv --answers answers.csv --output import.csv
   raft-play grade --check ./my-task.ron             see what earns points
 
 Included tasks: choose-leader, two-down, split-twice, lost-value, no-quorum, high-term, grow,
@@ -70,6 +70,9 @@ pub struct GradeArgs {
     /// Format of the grades
     #[arg(long, value_enum, default_value = "text")]
     pub format: GradeFormat,
+    /// Write the grades, the gradebook or the handout to this file instead of printing them
+    #[arg(long, value_name = "FILE")]
+    pub(super) output: Option<PathBuf>,
     /// Wall-clock time limit. A solution that takes longer fails
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::parse_duration)]
     pub time: Duration,
@@ -81,7 +84,7 @@ pub struct GradeArgs {
     pub handout: bool,
     /// Print this Moodle or Canvas gradebook with the points filled in, ready to import
     #[arg(long, value_name = "FILE.csv", conflicts_with_all = ["format", "handout"])]
-    gradebook: Option<PathBuf>,
+    pub(super) gradebook: Option<PathBuf>,
     /// Full or partial name of the gradebook's column for the points. Optional if there is only one such
     /// column
     #[arg(long, value_name = "NAME", requires = "gradebook")]
@@ -106,7 +109,14 @@ pub(super) fn report_task_weaknesses(
 ) -> Result<ExitCode, CliError> {
     let task = task_text.task(student)?;
 
-    let mut remarks = Vec::from_iter(task.labels().warn_about_ignored_names().map(str::to_owned));
+    let mut remarks = Vec::new();
+    if task.labels().has_former_numbering() {
+        remarks.push(
+            "The names in `start` are not used, because a goal or a note names a server that `start` lacks. \
+             So `S1` means its first server"
+                .to_owned(),
+        );
+    }
     let goal_conditions = task.goals.iter().map(|goal| goal.aim.condition());
     let note_conditions = task.notes.iter().flat_map(|note| &note.until);
     for condition in goal_conditions.chain(note_conditions) {
@@ -120,9 +130,20 @@ pub(super) fn report_task_weaknesses(
     check::grade_empty_and_random_solutions(&task, &allocation, out)
 }
 
+/// Grades the solutions, and prints the result or writes it to the file of `--output`.
+pub(super) fn run_grade_command(
+    args: &GradeArgs,
+    out: &mut impl Write,
+    stderr: &mut impl Write,
+) -> Result<ExitCode, CliError> {
+    super::outputs::write_or_print_grades(args.output.as_deref(), out, |mut out| {
+        grade_and_print(args, &mut out, stderr)
+    })
+}
+
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
 /// does not prevent the grades of the others.
-pub(super) fn run_grade_command(
+fn grade_and_print(
     args: &GradeArgs,
     out: &mut impl Write,
     stderr: &mut impl Write,

@@ -3,7 +3,6 @@
 mod reported_mistakes;
 mod starters;
 
-use std::fs;
 use std::io::{self, Write};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -12,11 +11,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::NodeId;
-use raft_play_files::save;
+use raft_play_files::save::SaveError;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
-use raft_play_files::save::{Overwrite, SaveError};
 use raft_play_files::teaching::homework::score::PointScore;
 use raft_play_grading::grade::marks;
 use raft_play_grading::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
@@ -36,6 +34,7 @@ use self::reported_mistakes::{FailureNovelty, ReportedMistakes};
 pub use self::starters::Language;
 use super::GradeFormat;
 use super::fuzz::failure::{EXPLAINED_STEPS_MAX, describe_wrong_steps};
+use super::outputs::{choose_failure_paths, write_or_print_grades, write_output};
 use crate::error::CliError;
 use crate::words::quote_for_shell;
 
@@ -57,6 +56,9 @@ pub struct LabArgs {
     /// Format of the result
     #[arg(long, value_name = "FORMAT", value_enum, default_value = "text")]
     pub format: GradeFormat,
+    /// Write the result to this file instead of printing it
+    #[arg(long, value_name = "FILE", requires = "stage")]
+    pub(super) output: Option<PathBuf>,
     /// Your program and its arguments
     #[arg(last = true, value_name = "PROGRAM")]
     pub program: Vec<String>,
@@ -189,7 +191,11 @@ pub(super) fn run_lab_command(args: &LabArgs, out: &mut impl Write) -> Result<Ex
         list_stages(out)?;
         return Ok(ExitCode::SUCCESS);
     }
-    test_program(args, args.revision.unwrap_or(LATEST_REVISION), out)
+
+    let revision = args.revision.unwrap_or(LATEST_REVISION);
+    write_or_print_grades(args.output.as_deref(), out, |mut out| {
+        test_program(args, revision, &mut out)
+    })
 }
 
 /// Tests the user's program in the selected stages, and reports the results.
@@ -419,12 +425,12 @@ impl<'a> ProgramTester<'a> {
             let seems_to_hang = failed_run.is_protocol_error && stderr_of_first_failure(&programs).is_empty();
             skips_remaining_tests = !self.continues_after_failure || seems_to_hang;
 
-            let script_name = if first_failure.is_none() {
-                format!("stage-{stage_number}.ron")
+            let script_stem = if first_failure.is_none() {
+                format!("stage-{stage_number}")
             } else {
-                format!("stage-{stage_number}-{}.ron", index + 1)
+                format!("stage-{stage_number}-{}", index + 1)
             };
-            let failure = self.save_script_and_report_failure(&test, failed_run, &script_name, &programs)?;
+            let failure = self.save_script_and_report_failure(&test, failed_run, &script_stem, &programs)?;
             mark.output = failure.explanation_lines().join("\n");
             first_failure.get_or_insert(failure);
         }
@@ -534,7 +540,7 @@ impl<'a> ProgramTester<'a> {
         &mut self,
         test: &LabTest<'_>,
         mut run: FailedRun,
-        script_name: &str,
+        script_stem: &str,
         programs: &Programs,
     ) -> Result<LabTestFailure, CliError> {
         check_no_spawn_error(programs)?;
@@ -551,6 +557,8 @@ impl<'a> ProgramTester<'a> {
         let default_rule = test
             .situation
             .map_or(random::LIVENESS_RULE, |situation| situation.rule);
+        let [script_path] =
+            choose_failure_paths(&self.args.out, script_stem, [(OutputKind::FailureScript, ".ron")])?;
         let failure = LabTestFailure {
             expected: test.name.to_owned(),
             printed: last_output
@@ -561,16 +569,14 @@ impl<'a> ProgramTester<'a> {
             rule: run.rule.unwrap_or_else(|| default_rule.to_owned()),
             sentence: run.description,
             seed: run.seed,
-            script_path: self.args.out.join(script_name),
+            script_path,
         };
 
-        fs::create_dir_all(&self.args.out)?;
-        OutputKind::FailureScript.check_replaceable(&failure.script_path)?;
         let script = run
             .script
             .text_up_to(&failure.sentence, SCRIPT_BYTES_MAX)
             .map_err(|error| SaveError::Unsavable(error.to_string()))?;
-        save::write_text(&failure.script_path, &script, Overwrite::Replace)?;
+        write_output(OutputKind::FailureScript, &failure.script_path, &script)?;
 
         let novelty = if run.is_protocol_error {
             self.reported

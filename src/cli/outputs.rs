@@ -1,9 +1,14 @@
-//! Validates the paths of a command's output files before the command starts its work.
+//! Validates the paths of a command's output files before the command starts its work, and writes
+//! these files.
 
-use std::path::Path;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
 use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::folders::outputs::KeptCopy;
 use raft_play_files::save::output::{OutputKind, is_stream};
+use raft_play_files::save::{Overwrite, SaveError, SaveFolders};
 
 use super::command_line::{CommandLine, Subcommand};
 use super::golab::GoLabCommand;
@@ -23,7 +28,8 @@ pub(super) fn validate_output_paths(line: &CommandLine) -> Result<(), CliError> 
         if is_stream(path) {
             continue;
         }
-        kind.check_replaceable(path)
+        SaveFolders::here()
+            .check_output_path(kind, path)
             .map_err(|error| CliError::Usage(error.to_string()))?;
 
         // A file that does not exist yet has no canonical path.
@@ -37,6 +43,79 @@ pub(super) fn validate_output_paths(line: &CommandLine) -> Result<(), CliError> 
         used_paths.push(resolved_path);
     }
     Ok(())
+}
+
+/// Writes an output, and returns its absolute path. Replaces an earlier output of this kind.
+pub(super) fn write_output(kind: OutputKind, path: &Path, text: &str) -> Result<PathBuf, SaveError> {
+    let written = SaveFolders::here().write_output(kind, path, text, Overwrite::Replace)?;
+    warn_about_kept_copies(written.kept_copies);
+    Ok(written.path)
+}
+
+pub(super) fn warn_about_kept_copies(kept_copies: impl IntoIterator<Item = KeptCopy>) {
+    for copy in kept_copies {
+        super::print_warning(&copy.to_string());
+    }
+}
+
+/// Calls `grade`, and sends what it prints to the file at `path`. Without a path, that goes to `out`.
+pub(super) fn write_or_print_grades(
+    path: Option<&Path>,
+    out: &mut dyn Write,
+    grade: impl FnOnce(&mut dyn Write) -> Result<ExitCode, CliError>,
+) -> Result<ExitCode, CliError> {
+    let Some(path) = path else {
+        return grade(out);
+    };
+
+    // Some errors come with grades, e.g. a file without a student. The others must keep the old file.
+    let mut bytes = Vec::new();
+    let result = grade(&mut bytes);
+    if !bytes.is_empty() {
+        let text = String::from_utf8(bytes).expect("all formats of grades are UTF-8");
+        write_output(OutputKind::Grades, path, &text)?;
+    }
+    result
+}
+
+/// Returns the paths of the files that reproduce a failure, e.g. `DIR/seed-11.ron` for the stem
+/// `seed-11` and the suffix `.ron`. Creates their folder.
+///
+/// The user has not chosen these names. So if one is taken, all get a number: `seed-11_2.ron`.
+pub(super) fn choose_failure_paths<const N: usize>(
+    folder: &Path,
+    stem: &str,
+    files: [(OutputKind, &str); N],
+) -> std::io::Result<[PathBuf; N]> {
+    // This ends, because a folder has only a limited number of files.
+    let numbers = || {
+        (1..=u64::MAX).map(|number| {
+            if number == 1 {
+                String::new()
+            } else {
+                format!("_{number}")
+            }
+        })
+    };
+
+    let folder = numbers()
+        .map(|number| {
+            let mut name = folder.components().as_path().as_os_str().to_owned();
+            name.push(number);
+            PathBuf::from(name)
+        })
+        .find(|folder| folder.is_dir() || folder.symlink_metadata().is_err())
+        .expect("some number is free");
+    std::fs::create_dir_all(&folder)?;
+
+    let is_usable = |(kind, path): &(OutputKind, PathBuf)| {
+        !path.exists() || (path.is_file() && kind.check_replaceable(path).is_ok())
+    };
+    let outputs = numbers()
+        .map(|number| files.map(|(kind, suffix)| (kind, folder.join(format!("{stem}{number}{suffix}")))))
+        .find(|outputs| outputs.iter().all(is_usable))
+        .expect("some number is free");
+    Ok(outputs.map(|(_, path)| path))
 }
 
 /// Warns or fails if the extension of `path` suggests a different format than `kind`.
@@ -75,6 +154,18 @@ fn list_outputs(line: &CommandLine) -> Vec<(Option<&Path>, OutputKind, Option<Ex
         ],
         Some(Subcommand::Golab(GoLabCommand::Build(args))) => {
             vec![(Some(args.out.as_path()), OutputKind::GoProgram, None)]
+        }
+        Some(Subcommand::Grade(args)) => {
+            let is_table = args.gradebook.is_some() || args.format.is_table();
+            vec![(
+                args.output.as_deref(),
+                OutputKind::Grades,
+                is_table.then_some(Table),
+            )]
+        }
+        Some(Subcommand::Lab(args)) => {
+            let format = args.format.is_table().then_some(Table);
+            vec![(args.output.as_deref(), OutputKind::Grades, format)]
         }
         Some(_) => Vec::new(),
     }

@@ -243,11 +243,12 @@ fn save_proof_run(
     } else {
         Some(labels)
     };
-    save_folders.write_run(
+    let written = save_folders.write_run(
         path,
         &SavedRun::from(save).with_labels(custom_labels),
         Overwrite::Replace,
     )?;
+    super::outputs::warn_about_kept_copies(written.kept_copies);
     Ok(())
 }
 

@@ -19,8 +19,9 @@ use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::notation::typed_time::RunStretch;
 use raft_play_files::save;
+use raft_play_files::save::SaveFolders;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{Overwrite, SaveFolders};
 use raft_play_files::teaching::possible;
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
@@ -462,7 +463,7 @@ fn write_animation<M: Inspect + Default>(
 
     let contents =
         animation::record(RewindableCluster::new(world), &shot, format).map_err(CliError::Usage)?;
-    save::write_text(path, &contents, Overwrite::Replace)?;
+    super::outputs::write_output(OutputKind::Animation, path, &contents)?;
     Ok(())
 }
 
@@ -481,7 +482,7 @@ fn write_diagram(
         )?;
     }
 
-    save::write_text(path, &diagram.svg(title), Overwrite::Replace)?;
+    super::outputs::write_output(OutputKind::Diagram, path, &diagram.svg(title))?;
     Ok(())
 }
 
@@ -495,7 +496,7 @@ fn write_history(path: &Path, history: &History, stderr: &mut impl Write) -> Res
     } else {
         ron_text(history)
     };
-    save::write_text(path, &text, Overwrite::Replace)?;
+    super::outputs::write_output(OutputKind::History, path, &text)?;
 
     if text.len() as u64 > save::BYTES_MAX {
         writeln!(

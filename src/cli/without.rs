@@ -58,7 +58,8 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
             let scene = story.scene().map_err(CliError::Usage)?;
             let save_limit_mib = BYTES_MAX >> 20;
             let save_folders = start::open_save_folders(MachineVtable::key_value(), save_limit_mib);
-            save_folders.write_run(path, &scene, Overwrite::Replace)?;
+            let written = save_folders.write_run(path, &scene, Overwrite::Replace)?;
+            super::outputs::warn_about_kept_copies(written.kept_copies);
         }
 
         let rule = story.rule;

@@ -1,14 +1,15 @@
-//! An output replaces only an earlier output of the same kind.
+//! An output replaces only an earlier output of the same kind, and never loses an edit.
 
 use std::fs;
 use std::path::Path;
 
 use raft_play_files::save::output::OutputKind;
-use raft_play_files::save::shipped_text;
+use raft_play_files::save::{Overwrite, SaveFolders, shipped_text};
+use raft_play_screen::state::action::Action;
 
 use crate::common::learner::Learner;
 use crate::common::listing::list_visible;
-use crate::common::program::{ROOT, folder_with, piped, run};
+use crate::common::program::{ROOT, folder_with, piped, program, run};
 
 const SCENE: &str = "// My scene\n(nodes: 3)\n";
 const DRAWING: &str = "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 9 9\" width=\"9\" height=\"9\">\n\
@@ -175,18 +176,236 @@ fn a_pipe_is_written_to_and_stays_a_pipe() {
 }
 
 #[test]
-fn fuzz_keeps_files_with_the_names_of_a_failure() {
+fn fuzz_chooses_a_free_name_for_its_failure() {
     let command = "fuzz --break up-to-date-check --seed 11 --out .";
-    for name in ["seed-11.ron", "seed-11.commands.ron"] {
+    for name in ["seed-11.ron", "seed-11.commands.ron", "seed-11.ron/inside"] {
         let folder = folder_with(&[(name, SCENE)]);
-        assert!(run(&folder, command).error.contains(name));
+        let ran = run(&folder, command);
+        assert!(
+            ran.code == 1 && ran.out.contains("seed-11_2.commands.ron"),
+            "{}{}",
+            ran.out,
+            ran.error
+        );
+        assert!(read(&folder, "seed-11_2.commands.ron").contains("commands: ["));
         assert_eq!(read(&folder, name), SCENE);
     }
 
     let folder = tempfile::tempdir().unwrap();
     for _ in 0..2 {
-        assert!(run(&folder, command).out.contains("seed-11.commands.ron"));
+        let ran = run(&folder, command);
+        assert!(
+            ran.out.contains("seed-11.commands.ron") && !ran.error.contains(KEPT),
+            "{}",
+            ran.error
+        );
     }
+}
+
+/// Returns the arguments of `lab` with these options, for a program that fails at once.
+fn failing_lab<'a>(options: &[&'a str]) -> Vec<&'a str> {
+    [&["lab", "1"], options, &["--", program(), "--version"]].concat()
+}
+
+#[test]
+fn lab_chooses_a_free_name_and_prints_its_points() {
+    for (name, script) in [
+        ("lab-failures/stage-1.ron", "lab-failures/stage-1_2.ron"),
+        ("lab-failures", "lab-failures_2/stage-1.ron"),
+    ] {
+        let folder = folder_with(&[(name, SCENE)]);
+        for _ in 0..2 {
+            let report = piped(&folder, &failing_lab(&["--format", "json"]), "").status();
+            assert_eq!(report["points"], 0);
+            assert_eq!(Path::new(report["commands"].as_str().unwrap()), Path::new(script));
+        }
+        assert!(read(&folder, script).contains("commands: ["));
+        assert_eq!(read(&folder, name), SCENE);
+    }
+}
+
+/// The words before the path of a copy.
+const KEPT: &str = "it is kept as ";
+
+/// Returns the content of the copy that a message names. It must be beside the automatic saves.
+#[track_caller]
+fn read_kept_copy(message: &str) -> Vec<u8> {
+    let (_, rest) = message.split_once(KEPT).expect(message);
+    let path = Path::new(rest.lines().next().unwrap().split(". ").next().unwrap());
+    assert!(path.parent().unwrap().ends_with("raft-play"), "{message}");
+    fs::read(path).unwrap()
+}
+
+/// Appends bytes to a file, and returns its new content.
+fn append(folder: &tempfile::TempDir, name: &str, bytes: &[u8]) -> Vec<u8> {
+    let path = folder.path().join(name);
+    let edited = [&fs::read(&path).unwrap(), bytes].concat();
+    fs::write(path, &edited).unwrap();
+    edited
+}
+
+/// Asserts that `command` keeps a copy of the file `name` exactly if that was edited.
+#[track_caller]
+fn assert_keeps_edits(command: &str, name: &str) {
+    let folder = folder_with(&[
+        ("stale.ron", STALE_READ),
+        ("one.md", "A"),
+        ("ada.ron", "(task: \"two-down\", commands: [])"),
+    ]);
+    let arguments: Vec<&str> = command.split(' ').collect();
+    let run_command = || piped(&folder, &arguments, "").error;
+    assert!(!run_command().contains(KEPT), "{command}");
+
+    let edited = append(&folder, name, b"\n// Gr\xfc\xdfe\n");
+    assert_eq!(read_kept_copy(&run_command()), edited, "{command}");
+    assert_ne!(fs::read(folder.path().join(name)).unwrap(), edited, "{command}");
+    assert!(!run_command().contains(KEPT), "{command}");
+}
+
+#[test]
+fn edited_outputs_of_a_run_survive() {
+    assert_keeps_edits("run --for 1s --save a.ron", "a.ron");
+    assert_keeps_edits("run --for 0s --history a.json", "a.json");
+    assert_keeps_edits("run --for 0s --lamport a.svg", "a.svg");
+    assert_keeps_edits("grade two-down ada.ron --format excel --output a.csv", "a.csv");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn edited_outputs_of_all_other_commands_survive() {
+    let experiment = "experiment split-votes --trials 1 --threads 1";
+    let fuzz = "fuzz --break up-to-date-check --seed 11";
+    for (command, name) in [
+        ("run --for 0s --record a.cast", "a.cast"),
+        ("without one-vote-per-term --save a.ron", "a.ron"),
+        ("possible figure-7 S1 leads next --save a.ron", "a.ron"),
+        ("check-history stale.ron --picture a.svg", "a.svg"),
+        (&format!("{experiment} --svg a.svg"), "a.svg"),
+        (&format!("{experiment} --csv a.csv"), "a.csv"),
+        ("check one.md --slides .", "index.html"),
+        ("check one.md --slides .", "slide-001.svg"),
+        (fuzz, "fuzz-failures/seed-11.ron"),
+        (fuzz, "fuzz-failures/seed-11.commands.ron"),
+    ] {
+        assert_keeps_edits(command, name);
+    }
+}
+
+#[test]
+fn unedited_output_is_replaced_silently_by_another_result() {
+    let folder = tempfile::tempdir().unwrap();
+    for (seed, name) in [("1", "a.ron"), ("2", "a.ron"), ("3", "./a.ron")] {
+        let ran = piped(
+            &folder,
+            &["run", "--for", "0s", "--seed", seed, "--save", name],
+            "",
+        );
+        assert_eq!((ran.code, ran.error.as_str()), (0, ""));
+    }
+
+    // Nothing is known about a file from another computer.
+    fs::rename(folder.path().join("a.ron"), folder.path().join("b.ron")).unwrap();
+    let unknown = append(&folder, "b.ron", b"");
+    let ran = piped(&folder, &["run", "--for", "0s", "--save", "b.ron"], "");
+    assert_eq!(read_kept_copy(&ran.error), unknown);
+}
+
+#[test]
+fn copy_lies_next_to_the_file_if_there_is_no_state_folder() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("a.ron");
+    let folders = SaveFolders::new(folder.path(), None);
+    let write = |text| {
+        folders
+            .write_output(OutputKind::Lecture, &path, text, Overwrite::Replace)
+            .unwrap()
+    };
+
+    assert_eq!([write("A").kept_copies, write("A").kept_copies], [[], []]);
+    assert_eq!(write("B").kept_copies.len(), 1);
+    let texts: Vec<_> = list_visible(folder.path())
+        .iter()
+        .map(|path| fs::read_to_string(path).unwrap())
+        .collect();
+    assert!(texts.len() == 2 && texts.contains(&"A".to_owned()), "{texts:?}");
+}
+
+#[test]
+fn edited_slide_survives_when_the_lecture_gets_shorter() {
+    let folder = folder_with(&[("one.md", "A"), ("two.md", "A\n\nB")]);
+    piped(&folder, &["check", "two.md", "--slides", "."], "");
+    let edited = append(&folder, "slide-002.svg", b"<!-- mine -->");
+
+    let ran = piped(&folder, &["check", "one.md", "--slides", "."], "");
+    assert_eq!(read_kept_copy(&ran.error), edited);
+    assert!(!folder.path().join("slide-002.svg").exists());
+}
+
+#[test]
+fn edited_saves_solutions_and_lectures_survive_typed_commands() {
+    for (start, line, name) in [
+        ("election", "save a.ron", "a.ron"),
+        ("two-down", "script a.ron", "a.ron"),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        piped(&folder, &["--repl", start], format!("{line}\n"));
+        let edited = append(&folder, name, b"// mine\n");
+
+        let lines = format!("pause\ncrash 1\n{line}\ncrash 2\n{line}\n");
+        let ran = piped(&folder, &["--repl", name], lines);
+        assert_eq!(read_kept_copy(&ran.out), edited, "{}", ran.error);
+        assert_eq!(ran.out.matches(KEPT).count(), 1, "{}", ran.out);
+    }
+
+    // On the screen, the user can agree to replace a lecture.
+    let folder = folder_with(&[("talk.md", "# Mine")]);
+    let mut screen = Learner::with_seed(folder.path(), 3);
+    screen.does(&format!("save {}", folder.path().join("talk.md").display()));
+    screen.app.update(Action::Confirm);
+    assert_ne!(read(&folder, "talk.md"), "# Mine");
+    let state_files = list_visible(folder.path().join("raft-play"));
+    assert!(
+        state_files
+            .iter()
+            .any(|path| fs::read(path).is_ok_and(|bytes| bytes == b"# Mine"))
+    );
+}
+
+#[test]
+fn output_option_writes_the_bytes_that_would_be_printed() {
+    let solution = "(task: \"two-down\", student: \"Jürgen\", commands: [])";
+    let folder = folder_with(&[("a.ron", solution), ("mine.csv", "name,points\n")]);
+    let grade = ["grade", "two-down", "a.ron", "--format", "excel"];
+
+    let printed = piped(&folder, &grade, "");
+    let written = piped(&folder, &[&grade[..], &["--output", "grades.csv"]].concat(), "");
+    assert_eq!((written.code, written.out.as_str()), (printed.code, ""));
+    assert_eq!(read(&folder, "grades.csv"), printed.out);
+    assert!(printed.out.starts_with('\u{feff}') && printed.out.contains("Jürgen"));
+
+    // A command that fails keeps the earlier grades.
+    piped(
+        &folder,
+        &["grade", "missing", "a.ron", "--output", "grades.csv"],
+        "",
+    );
+    assert_eq!(read(&folder, "grades.csv"), printed.out);
+    for name in ["mine.csv", "a.ron", "grades.xlsx"] {
+        assert_eq!(
+            piped(&folder, &[&grade[..], &["--output", name]].concat(), "").code,
+            2,
+            "{name}"
+        );
+    }
+    assert_eq!(read(&folder, "mine.csv"), "name,points\n");
+
+    let lab = piped(
+        &folder,
+        &failing_lab(&["--format", "excel", "--output", "lab.csv"]),
+        "",
+    );
+    assert_eq!((lab.code, lab.out.as_str()), (1, ""));
+    assert!(read(&folder, "lab.csv").starts_with("\u{feff}stage,test,"));
 }
 
 #[test]

@@ -14,6 +14,7 @@ use base64::prelude::BASE64_STANDARD;
 use portable_pty::{Child, CommandBuilder, ExitStatus, MasterPty, PtySize, SlavePty, native_pty_system};
 use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::{Overwrite, SavedRun};
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::progress::Watcher;
@@ -470,7 +471,7 @@ impl Store for Collapsing {
         Err(name.to_owned())
     }
 
-    fn save_run(&mut self, name: &str, _: &SavedRun, _: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save_run(&mut self, name: &str, _: &SavedRun, _: Overwrite) -> Result<WrittenOutput, Refusal> {
         Err(Refusal::Failed(name.to_owned()))
     }
 

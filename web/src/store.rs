@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use raft_play_files::digest::digest;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::overview::description_of;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{self, DocumentError, Overwrite, SaveError, SaveFolders, SavedRun, UNFINISHED};
@@ -226,7 +227,12 @@ impl Store for BrowserStore {
 
     /// Downloads the run if `name` looks like a file, e.g. `mine.ron`. Otherwise, saves it in the
     /// browser.
-    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save_run(
+        &mut self,
+        name: &str,
+        run: &SavedRun,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, Refusal> {
         let to_refusal = |error: SaveError| Refusal::Failed(error.to_string());
         let text = run.text(save::BYTES_MAX).map_err(to_refusal)?;
 
@@ -234,7 +240,9 @@ impl Store for BrowserStore {
             .extension()
             .is_some_and(|extension| extension == EXTENSION);
         if has_save_extension || name.contains('/') {
-            return self.write(Path::new(name), &text, overwrite);
+            return self
+                .write(Path::new(name), &text, overwrite)
+                .map(WrittenOutput::from);
         }
 
         // `target` is only called to reject invalid and reserved names.
@@ -250,7 +258,7 @@ impl Store for BrowserStore {
 
         write_save(name, &text).map_err(Refusal::Failed)?;
         record_save_date(name);
-        Ok(PathBuf::from(format_row_name(name)))
+        Ok(PathBuf::from(format_row_name(name)).into())
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {

@@ -13,12 +13,12 @@ impl FromStableHash for StableHashOutput {
     }
 }
 
-/// Returns the 128-bit hash of a text.
-pub fn digest(text: &str) -> u128 {
+/// Returns the 128-bit hash of a text, or of any bytes.
+pub fn digest(content: &(impl AsRef<[u8]> + ?Sized)) -> u128 {
     use std::hash::Hasher as _;
 
     let mut hasher = StableSipHasher128::new();
-    hasher.write(text.as_bytes());
+    hasher.write(content.as_ref());
     hasher.finish::<StableHashOutput>().0
 }
 

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use raft_play_files::lesson::{Condition, Watch};
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::{self, Overwrite, SavedRun};
 use raft_play_files::teaching::lecture::{SpeakerNotes, shipped_names};
 use raft_play_files::teaching::slides::rehearse_scene_for_findings;
@@ -77,7 +78,7 @@ impl Store for SceneStore {
         scene.map(SavedRun::from).map_err(|error| error.to_string())
     }
 
-    fn save_run(&mut self, _: &str, _: &SavedRun, _: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save_run(&mut self, _: &str, _: &SavedRun, _: Overwrite) -> Result<WrittenOutput, Refusal> {
         Err(Refusal::Failed("not in this test".to_owned()))
     }
 

@@ -17,6 +17,7 @@ use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::HostKind;
 
+use crate::cli::outputs::{warn_about_kept_copies, write_output};
 use crate::cli::start::{RunStartSpec, RunSubject};
 use crate::error::CliError;
 
@@ -196,9 +197,9 @@ fn write_page_and_pictures(handout: &LectureHandout, folder: &Path) -> Result<()
 
     std::fs::create_dir_all(folder).map_err(write_error)?;
     let page = format!("{}{EXPORT_MARKER}\n", handout.page());
-    write_text(&page_path, &page, Overwrite::Replace)?;
+    write_output(OutputKind::SlidesPage, &page_path, &page)?;
     for (svg, number) in handout.pictures().iter().zip(1..) {
-        write_text(&picture_path(number), svg, Overwrite::Replace)?;
+        write_output(OutputKind::Slide, &picture_path(number), svg)?;
     }
 
     // An earlier export may have had more slides, such as one that is hidden now.
@@ -207,6 +208,7 @@ fn write_page_and_pictures(handout: &LectureHandout, folder: &Path) -> Result<()
         .take_while(|path| path.is_file());
     for path in later_pictures {
         if OutputKind::Slide.check_replaceable(&path).is_ok() {
+            warn_about_kept_copies(SaveFolders::here().keep_copy_if_edited(OutputKind::Slide, &path, &[])?);
             std::fs::remove_file(path).map_err(write_error)?;
         }
     }

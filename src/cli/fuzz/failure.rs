@@ -1,7 +1,6 @@
 //! Files for a failed run: a script with as few commands as possible, and a save from shortly
 //! before the failure.
 
-use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,7 +14,7 @@ use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::{Overwrite, Past, Save, SaveError};
+use raft_play_files::save::{BYTES_MAX, Past, Save, SaveError};
 use raft_server::machine::plain;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::fuzz;
@@ -25,6 +24,7 @@ use raft_simulator::fuzz::{
 use raft_simulator::playground::{HostKind, MachineVtable, TimedCommand, World, WrongStep};
 
 use super::super::FuzzArgs;
+use super::super::outputs::{choose_failure_paths, write_output};
 use super::super::start::{self, SceneTexts, WorldSource};
 use super::format_rerun_command;
 use crate::error::CliError;
@@ -70,11 +70,7 @@ pub(super) fn report_failure<M: Workload>(
         }
     }
 
-    fs::create_dir_all(&args.out)?;
-    let files = FuzzFailureFiles::new(vtable, args, options, seed);
-    OutputKind::FailureScript.check_replaceable(&files.script_path)?;
-    OutputKind::Save.check_replaceable(&files.failure_save_path)?;
-    OutputKind::Save.check_replaceable(&files.start_save_path)?;
+    let files = FuzzFailureFiles::new(vtable, args, options, seed)?;
 
     let started_at = Instant::now();
     let keep_shrinking = || started_at.elapsed() < shrink_time && !aborted.load(Ordering::Relaxed);
@@ -145,16 +141,27 @@ struct ReproductionCommands {
 }
 
 impl FuzzFailureFiles {
-    fn new(vtable: &'static MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
-        let path_with_suffix = |suffix: &str| args.out.join(format!("seed-{seed}{suffix}.ron"));
-        Self {
+    fn new(
+        vtable: &'static MachineVtable,
+        args: &FuzzArgs,
+        options: &Options,
+        seed: u64,
+    ) -> io::Result<Self> {
+        let files = [
+            (OutputKind::FailureScript, ".commands.ron"),
+            (OutputKind::Save, ".ron"),
+            (OutputKind::Save, ".start.ron"),
+        ];
+        let [script_path, failure_save_path, start_save_path] =
+            choose_failure_paths(&args.out, &format!("seed-{seed}"), files)?;
+        Ok(Self {
             machine_vtable: vtable,
-            script_path: path_with_suffix(".commands"),
-            failure_save_path: path_with_suffix(""),
-            start_save_path: path_with_suffix(".start"),
+            script_path,
+            failure_save_path,
+            start_save_path,
             rules: options.rules,
             program_options: options.programs.as_ref().map(|programs| programs.options()),
-        }
+        })
     }
 
     /// Writes the script of a run that was not shrunk, and prints how to replay it.
@@ -210,7 +217,11 @@ impl FuzzFailureFiles {
             then: Vec::new(),
             solution: None,
         };
-        save::write(&self.start_save_path, &save, Overwrite::Replace)?;
+        write_output(
+            OutputKind::Save,
+            &self.start_save_path,
+            &save::text_of(&save, BYTES_MAX)?,
+        )?;
 
         let start_save = quote_for_shell(&self.start_save_path);
         Ok(ReproductionCommands {
@@ -335,7 +346,7 @@ impl FuzzFailureFiles {
             labels: None,
         };
 
-        let save_limit_mib = save::BYTES_MAX >> 20;
+        let save_limit_mib = BYTES_MAX >> 20;
         let save_store = start::open_save_folders(self.machine_vtable, save_limit_mib);
         start::save_cluster(
             &mut world,
@@ -389,7 +400,11 @@ impl FuzzFailureFiles {
             then: pending_commands,
             solution: None,
         };
-        save::write(&self.failure_save_path, &save, Overwrite::Replace)?;
+        write_output(
+            OutputKind::Save,
+            &self.failure_save_path,
+            &save::text_of(&save, BYTES_MAX)?,
+        )?;
 
         writeln!(
             out,
@@ -443,7 +458,7 @@ fn write_script(
     let text = script
         .text_up_to(command_line, SCRIPT_BYTES_MAX)
         .map_err(|error| SaveError::Unsavable(error.to_string()))?;
-    save::write_text(path, &text, Overwrite::Replace)?;
+    write_output(OutputKind::FailureScript, path, &text)?;
     Ok(())
 }
 

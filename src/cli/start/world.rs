@@ -206,6 +206,7 @@ pub(crate) fn save_cluster<M: Inspect + Default>(
     run.pose = run.pose.with_joined_commands(joined_commands);
     let run = run.with_labels(labels);
 
-    save_folders.write_run(path, &run, Overwrite::Replace)?;
+    let written = save_folders.write_run(path, &run, Overwrite::Replace)?;
+    crate::cli::outputs::warn_about_kept_copies(written.kept_copies);
     Ok(())
 }

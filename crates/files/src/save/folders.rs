@@ -3,6 +3,7 @@
 mod automatic;
 mod listing;
 pub mod named;
+pub mod outputs;
 pub mod speaker;
 mod writing;
 

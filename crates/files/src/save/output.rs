@@ -2,6 +2,7 @@
 //!
 //! Parsing can't tell our files from the user's: a handwritten scene is a valid save, and any
 //! drawing is SVG. So each kind of output is recognised by the header that all releases write.
+//! [`outputs`](super::folders::outputs) protects the edits in a file that has such a header.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -47,6 +48,10 @@ pub enum OutputKind {
     Recording,
     /// `golab build`.
     GoProgram,
+    /// `:save` with the name of a Markdown file.
+    Lecture,
+    /// `grade --output` and `lab --output`.
+    Grades,
 }
 
 impl OutputKind {
@@ -79,6 +84,11 @@ impl OutputKind {
         Err(to_error(io::Error::other(format!(
             "this file exists, and is not {noun} that raft-play wrote. Choose another name, or move the file"
         ))))
+    }
+
+    /// Returns the name of this output in messages, e.g. `a save`.
+    pub(super) const fn noun(self) -> &'static str {
+        self.noun_and_headers().0
     }
 
     /// Returns the name of this output in messages, and the ways in which its file can begin.
@@ -136,6 +146,9 @@ impl OutputKind {
             Self::Recording => ("a recording", &["(recording:"]),
             // A binary file that contains our hooks.
             Self::GoProgram => ("a server program", &["…\0…RAFT_PLAY_KNOWN"]),
+            // Any text is a lecture, so the user must agree before one is replaced.
+            Self::Lecture => ("a lecture", &[""]),
+            Self::Grades => ("a file of grades", &[]),
         }
     }
 }

@@ -10,6 +10,7 @@ use crossbeam_channel::RecvTimeoutError;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::digest::digest;
 use raft_play_files::save;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::text::{STDIN, read_text};
@@ -105,7 +106,12 @@ impl Store for SaveFolders {
         self.write_automatic(name, run).map_err(|error| error.to_string())
     }
 
-    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save_run(
+        &mut self,
+        name: &str,
+        run: &SavedRun,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, Refusal> {
         let path = self.target(&expand_typed_path(name)).map_err(to_refusal)?;
 
         // Check this first. Otherwise the user would wait for a long run to be serialized before
@@ -116,9 +122,9 @@ impl Store for SaveFolders {
             return Err(Refusal::Exists(path));
         }
 
-        let path = self.write_run(&path, run, overwrite).map_err(to_refusal)?;
-        Self::remember(self, &path);
-        Ok(path)
+        let written = self.write_run(&path, run, overwrite).map_err(to_refusal)?;
+        Self::remember(self, &written.path);
+        Ok(written)
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
@@ -132,6 +138,16 @@ impl Store for SaveFolders {
 
     fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         save::write_text(path, text, overwrite).map_err(to_refusal)
+    }
+
+    fn write_output(
+        &mut self,
+        kind: OutputKind,
+        path: &Path,
+        text: &str,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, Refusal> {
+        SaveFolders::write_output(self, kind, path, text, overwrite).map_err(to_refusal)
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, DocumentError>> {

@@ -13,6 +13,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::language::LineReading;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::{CommandKind, SceneNote};
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Overwrite, Past, Save, SavedRun};
@@ -84,14 +85,14 @@ pub(crate) trait SaveFiles<W> {
         None
     }
 
-    /// Writes a save that the user has named, and returns its path.
+    /// Writes a save that the user has named.
     fn write_named_save(
         &mut self,
         world: &mut W,
         pose: Pose,
         name: &str,
         overwrite: Overwrite,
-    ) -> Result<PathBuf, FileError>;
+    ) -> Result<WrittenOutput, FileError>;
 
     /// If `name` opens a save of the user, returns its name and the hash of its current state.
     fn find_user_save(&self, _name: &str) -> Option<UserNamedSave> {
@@ -241,7 +242,7 @@ pub(crate) trait ExportFiles<W> {
         name: &str,
         recording: Recording<'_>,
         state: Option<Fingerprint>,
-    ) -> Result<PathBuf, FileError>;
+    ) -> Result<WrittenOutput, FileError>;
 
     /// Writes a new text file.
     fn write_text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
@@ -254,7 +255,7 @@ pub(crate) trait ExportFiles<W> {
         _name: &str,
         _exported: &ExportedLecture,
         _overwrite: Overwrite,
-    ) -> Result<PathBuf, FileError> {
+    ) -> Result<WrittenOutput, FileError> {
         Err(UnsupportedError::OnlySaves.into())
     }
 

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{DocumentError, Overwrite, SaveFolders, SavedRun};
@@ -46,8 +47,13 @@ pub trait Store {
     /// Loads a save from the list, or another one that the user named. The watcher can stop it.
     fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String>;
 
-    /// Stores a save under a name. Returns its path.
-    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+    /// Stores a save under a name.
+    fn save_run(
+        &mut self,
+        name: &str,
+        run: &SavedRun,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, Refusal>;
 
     /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>>;
@@ -111,6 +117,17 @@ pub trait Store {
 
     /// Writes a file.
     fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+
+    /// Writes a file that can be written again. On a disk, the user's edits of it are kept in a copy.
+    fn write_output(
+        &mut self,
+        _kind: OutputKind,
+        path: &Path,
+        text: &str,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, Refusal> {
+        self.write(path, text, overwrite).map(WrittenOutput::from)
+    }
 
     /// Returns a random seed for a new cluster.
     fn seed(&self) -> u64;

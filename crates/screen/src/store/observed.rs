@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use raft_play_files::recording::Recorder;
 use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{Fingerprint, Overwrite};
@@ -39,18 +40,19 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
         _: Pose,
         name: &str,
         overwrite: Overwrite,
-    ) -> Result<PathBuf, FileError> {
+    ) -> Result<WrittenOutput, FileError> {
         let path = self.store.path(name, "ron");
+        // Don't ask about a file that can't be replaced anyway.
         OutputKind::Recording.check_replaceable(&path)?;
-        if overwrite == Overwrite::Ask && path.exists() {
-            return Err(FileError::Exists(path));
-        }
 
-        let to_file_error = |error: std::io::Error| FileError::Host(error.to_string());
-        let file = std::fs::File::create(&path).map_err(to_file_error)?;
-        let mut recorder = Recorder::new(std::io::BufWriter::new(file)).map_err(to_file_error)?;
-        recorder.write(world.observations()).map_err(to_file_error)?;
-        Ok(path)
+        let mut bytes = Vec::new();
+        Recorder::new(&mut bytes)
+            .and_then(|mut recorder| recorder.write(world.observations()))
+            .map_err(|error| FileError::Host(error.to_string()))?;
+        let text = String::from_utf8(bytes).expect("a recording is RON");
+        Ok(self
+            .store
+            .write_output(OutputKind::Recording, &path, &text, overwrite)?)
     }
 
     /// Saves nothing, because a real cluster keeps running without the screen.
@@ -79,7 +81,7 @@ impl<S: Store> ExportFiles<ObservedWorld> for ObservedFiles<S> {
         _: &str,
         _: Recording<'_>,
         _: Option<Fingerprint>,
-    ) -> Result<PathBuf, FileError> {
+    ) -> Result<WrittenOutput, FileError> {
         Err(UnsupportedError::ScriptOfRealCluster.into())
     }
 

@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use raft_play_files::save;
+use raft_play_files::save::folders::outputs::WrittenOutput;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::{BYTES_MAX, Overwrite, SavedRun};
 use raft_play_files::teaching::slides::has_markdown_extension;
 use raft_simulator::playground::MachineVtable;
@@ -80,8 +82,18 @@ impl Store for MemoryStore {
         Some((name.to_owned(), raft_play_files::digest::digest(&text)))
     }
 
-    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        Store::write(self, Path::new(name), &run.text(BYTES_MAX).unwrap(), overwrite)
+    fn save_run(
+        &mut self,
+        name: &str,
+        run: &SavedRun,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, Refusal> {
+        self.write_output(
+            OutputKind::Save,
+            Path::new(name),
+            &run.text(BYTES_MAX).unwrap(),
+            overwrite,
+        )
     }
 
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {

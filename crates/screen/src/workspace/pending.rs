@@ -1,9 +1,10 @@
 //! Work that has begun, and that ends in a later frame or in the host.
 
-use std::path::PathBuf;
 use std::sync::mpsc::Receiver;
 
 use raft_play_files::save::script::Script;
+
+use raft_play_files::save::folders::outputs::WrittenOutput;
 
 use crate::state::action::Exit;
 use crate::store::files::Repeat;
@@ -22,7 +23,7 @@ pub(crate) struct BackgroundSave {
     pub(crate) name: String,
     /// The session's work counter when the save began. `None` if another cluster was opened since.
     pub(crate) work: Option<u64>,
-    pub(crate) result: Receiver<Result<PathBuf, Refusal>>,
+    pub(crate) result: Receiver<Result<WrittenOutput, Refusal>>,
 }
 
 impl Drop for BackgroundSave {

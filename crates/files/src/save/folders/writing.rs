@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use super::SaveFolders;
+use super::outputs::WrittenOutput;
 use crate::save::output::{OutputKind, is_stream};
 use crate::save::place::{RealFolder, put};
 use crate::save::{BYTES_MAX, Save, SaveError, SavedRun, text_of};
@@ -19,16 +20,18 @@ pub enum Overwrite {
 }
 
 impl SaveFolders {
-    /// Writes a save with its past. Replaces only a file that is empty, or a save that raft-play wrote.
+    /// Writes a save with its past.
     ///
     /// # Errors
     ///
-    /// The same as [`write()`].
-    pub fn write_run(&self, path: &Path, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        if overwrite == Overwrite::Replace {
-            OutputKind::Save.check_replaceable(path)?;
-        }
-        write_text(path, &self.render_run(run)?, overwrite)
+    /// The same as [`write_output`](Self::write_output).
+    pub fn write_run(
+        &self,
+        path: &Path,
+        run: &SavedRun,
+        overwrite: Overwrite,
+    ) -> Result<WrittenOutput, SaveError> {
+        self.write_output(OutputKind::Save, path, &self.render_run(run)?, overwrite)
     }
 
     /// Serializes a run. Fails if it could not be loaded again, because it is too large or

@@ -1,9 +1,9 @@
 //! Adds slides to a run while the user plays, and saves a Markdown lecture.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use raft_play_files::save::Overwrite;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::scalar::brief;
 use raft_play_files::teaching::slides::{
     ExportedLecture, FirstSlideMoment, export_run_as_lecture, is_saved_as_lecture,
@@ -52,7 +52,7 @@ fn save_lecture<W: Playable>(
     activity: &UserActivity,
     name: &str,
     overwrite: Overwrite,
-) -> Result<PathBuf, FileError> {
+) -> Result<WrittenOutput, FileError> {
     if cx.machine_vtable().is_custom_machine() {
         return Err(UnsupportedError::CustomMachine.into());
     }
@@ -99,13 +99,14 @@ pub(crate) fn save_cluster_or_lecture<W: Playable>(
 
     saving::wait_for_background_save(cx, Duration::MAX);
     let save_result = save_lecture(cx, activity, name, overwrite);
-    let saved_path = save_result.as_ref().ok().cloned();
+    let written = save_result.as_ref().ok().cloned();
     saving::report_save(cx, name, None, save_result);
 
-    if let Some(path) = saved_path {
+    if let Some(written) = written {
         saving::close_save_dialog(cx);
-        let notice = format!("Saved as {}", path.display());
+        let notice = format!("Saved as {}", written.path.display());
         let colon = cx.toast_state.command_prefix();
         cx.show_notice_with_keys(format!("{notice}. {colon}lecture {name} presents it"), notice);
+        saving::mention_kept_copies(cx, &written.kept_copies);
     }
 }

@@ -7,6 +7,7 @@ use raft_play_files::notation::typed_time::{RunStretch, RunStretchError};
 use raft_play_files::save::Fingerprint;
 use raft_play_files::save::export::ExportKind;
 
+use super::saving;
 use crate::cluster::session::Playable;
 use crate::export::animation::Shot;
 use crate::state::slide::ShownSlide;
@@ -41,7 +42,13 @@ pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
     } else {
         "Your commands are saved in".to_owned()
     };
-    report_export(cx, write_result, ExportKind::Text, &message_prefix);
+    match write_result {
+        Ok(written) => {
+            report_export(cx, Ok(written.path), ExportKind::Text, &message_prefix);
+            saving::mention_kept_copies(cx, &written.kept_copies);
+        }
+        Err(error) => cx.show_error(error),
+    }
 }
 
 /// Writes a space-time diagram. Without a time range, it covers the latest part of the run.

@@ -1,6 +1,6 @@
 //! Lists the saves, and writes those that the user names, in the background if they are long.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use crate::store::host::Refusal;
 use crate::workspace::Workspace;
 use crate::workspace::pending::BackgroundSave;
 use raft_play_files::save::Overwrite;
+use raft_play_files::save::folders::outputs::{KeptCopy, WrittenOutput};
 
 /// Number of automatic saves that are listed right after the user's named saves. Older automatic
 /// saves are listed after the included scenes.
@@ -144,10 +145,10 @@ pub(crate) fn report_save<W: Playable>(
     cx: &mut Workspace<W>,
     name: &str,
     saved_work: Option<u64>,
-    save_result: Result<PathBuf, FileError>,
+    save_result: Result<WrittenOutput, FileError>,
 ) {
     match save_result {
-        Ok(path) => {
+        Ok(written) => {
             if saved_work.is_some() {
                 cx.autosave.saver.settled_work = saved_work;
                 let stored_save = cx.files.find_user_save(name);
@@ -157,11 +158,24 @@ pub(crate) fn report_save<W: Playable>(
                 });
                 cx.autosave.user_named_save = Some(named_save);
             }
-            cx.show_notice(format!("Saved as {}", path.display()));
+            cx.show_notice(format!("Saved as {}", written.path.display()));
+            mention_kept_copies(cx, &written.kept_copies);
         }
         Err(FileError::Exists(path)) => ask_to_overwrite(cx, name, &path),
         Err(error) => cx.show_file_error(&error),
     }
+}
+
+/// Says where the replaced files are kept, before the current notice. A narrow screen cuts off the end.
+pub(crate) fn mention_kept_copies<W: Playable>(cx: &mut Workspace<W>, kept_copies: &[KeptCopy]) {
+    if kept_copies.is_empty() {
+        return;
+    }
+
+    let mut sentences: Vec<String> = kept_copies.iter().map(KeptCopy::to_string).collect();
+    sentences.extend(cx.view.toast.take().map(|toast| toast.text));
+    cx.show_notice(sentences.join(". "));
+    cx.prolong_toast();
 }
 
 /// Opens the save dialog to ask whether the save may replace the file at `path`.

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
@@ -78,13 +79,13 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
         name: &str,
         recording: Recording<'_>,
         state: Option<Fingerprint>,
-    ) -> Result<PathBuf, FileError> {
+    ) -> Result<WrittenOutput, FileError> {
         let path = self.store.path(name, "ron");
         ExportKind::Text.check(&path)?;
 
         let Some(homework) = &mut self.task else {
             let text = self.format_plain_script(recording, &path)?;
-            return Ok(self.store.write(&path, &text, Overwrite::Ask)?);
+            return Ok(self.store.write(&path, &text, Overwrite::Ask)?.into());
         };
 
         let mut solution = homework.attach_task_and_answers(recording_to_script(recording));
@@ -106,7 +107,9 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
         let text = Solution::of(&homework.task, solution)
             .text(&comment)
             .map_err(FileError::Script)?;
-        Ok(self.store.write(&path, &text, overwrite)?)
+        Ok(self
+            .store
+            .write_output(OutputKind::Solution, &path, &text, overwrite)?)
     }
 
     fn write_text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
@@ -118,21 +121,26 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
         name: &str,
         exported: &ExportedLecture,
         overwrite: Overwrite,
-    ) -> Result<PathBuf, FileError> {
+    ) -> Result<WrittenOutput, FileError> {
         let path = self.store.path(name, "md");
         // The user is asked only about the lecture, and not about the save next to it.
         if let Some((save_name, _)) = &exported.start_save {
             check_replaceable(&self.store, &path.with_file_name(save_name), OutputKind::Save)?;
         }
-        let written_path = self.store.write(&path, &exported.text, overwrite)?;
+        let mut lecture = self
+            .store
+            .write_output(OutputKind::Lecture, &path, &exported.text, overwrite)?;
 
         // If the lecture starts from a save, that save must be next to it.
         if let Some((save_name, start)) = &exported.start_save {
             let save_text = start.text(BYTES_MAX)?;
-            self.store
-                .write(&path.with_file_name(save_name), &save_text, overwrite)?;
+            let save_path = path.with_file_name(save_name);
+            let save = self
+                .store
+                .write_output(OutputKind::Save, &save_path, &save_text, overwrite)?;
+            lecture.kept_copies.extend(save.kept_copies);
         }
-        Ok(written_path)
+        Ok(lecture)
     }
 
     fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {

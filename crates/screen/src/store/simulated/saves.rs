@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use raft_consensus::Rule;
 use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::folders::LAST;
+use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun};
@@ -166,7 +167,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         pose: Pose,
         name: &str,
         overwrite: Overwrite,
-    ) -> Result<PathBuf, FileError> {
+    ) -> Result<WrittenOutput, FileError> {
         let mut run = self.build_saved_run(world)?;
         run.pose = pose;
         Ok(self.store.save_run(name, &run, overwrite)?)
