@@ -349,14 +349,7 @@ fn check_experiment(
     }
     let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
 
-    let names_remark = experiment
-        .cases
-        .iter()
-        .find_map(|case| case.labels().warn_about_ignored_names());
-    let mut remarks = Vec::from_iter(names_remark.map(str::to_owned));
-    if let Some(remark) = experiment.format_inherited_settings_warning() {
-        remarks.push(remark);
-    }
+    let mut remarks = Vec::from_iter(experiment.format_inherited_settings_warning());
     if let Some(condition) = experiment.measure.condition() {
         remarks.extend(describe_ambiguous_claims(condition));
     }

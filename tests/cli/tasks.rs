@@ -109,32 +109,115 @@ fn an_unknown_name_in_a_goal_has_its_line() {
     );
 }
 
+/// A task whose second server is called `S1`.
+const FROM_ZERO: &str =
+    r#"(title: "T", start: "S0: 1 / S1: 1 1 / S2: 1", time: 1, goals: [(end: "S1 is down")])"#;
+
+/// Returns the servers that the script in a file crashes.
+fn crashed_servers(folder: &tempfile::TempDir, name: &str) -> Vec<Command> {
+    let script = raft_play_files::save::script::Script::read(&folder.path().join(name)).unwrap();
+    script.commands.into_iter().map(|timed| timed.command).collect()
+}
+
 #[test]
-#[ignore = "slow; ./check runs it"]
-fn custom_names_that_shadow_default_names_are_ignored() {
+fn servers_of_a_task_keep_the_numbers_of_its_start() {
+    let folder = folder_with(&[
+        ("task.ron", FROM_ZERO),
+        ("first.ron", "(commands: [(at: 0.0, do: Crash(1))])"),
+        ("typed.ron", r#"(commands: [(at: 0.0, do: "crash S1")])"#),
+    ]);
+    let lines = "share code.txt\ncrash S1\nscript solved.ron\nsave work.ron\n";
+    let ran = piped(&folder, &["--repl", "--task", "task.ron"], lines);
+    assert!(ran.out.contains("You crash S1"), "{}{}", ran.out, ran.error);
+    assert_eq!(
+        crashed_servers(&folder, "solved.ron"),
+        [Command::Crash(NodeId::new(2))]
+    );
+
+    piped(
+        &folder,
+        &["--repl", "code.txt", "--student", "Al"],
+        "crash S1\nscript al.ron\n",
+    );
+    assert_eq!(
+        crashed_servers(&folder, "al.ron"),
+        [Command::Crash(NodeId::new(2))]
+    );
+    piped(&folder, &["--repl", "work.ron"], "crash S0\nscript more.ron\n");
+    assert_eq!(
+        crashed_servers(&folder, "more.ron")[1],
+        Command::Crash(NodeId::new(1))
+    );
+
+    for (solution, code) in [("solved", 0), ("al", 0), ("work", 0), ("typed", 0), ("first", 1)] {
+        let graded = run(&folder, &format!("grade task.ron {solution}.ron"));
+        assert_eq!(graded.code, code, "{solution}: {}{}", graded.out, graded.error);
+        assert!(graded.out.contains("S1 is down, in the end"), "{}", graded.out);
+    }
+}
+
+#[test]
+fn solutions_and_codes_of_0_2_0_keep_their_numbering() {
+    // That release showed the first server of `FROM_ZERO` as S1.
+    let solution = r#"(version: 3, task: "task", trace: 18, start: "20bd7244ccbb8c5323fb295b745fbe05",
+        basis: (program: "0.2.0", seed: None, values: {}, state: 1714454570, goals: 1941933486, questions: []),
+        until: 0.4, after: 0, result: (262274273, 2017128343), commands: [(at: 0.0, do: Crash(1))])"#;
+    let code = "rp1.eNplUF1vhCAQfO-vIDxJsmkB9fT2b9y9qWlA8Wqq0ACe_flFL-lH-gLDMDu7s0HdDSk4f8ruxofJWcwhGDMgB-s25M8cgpvXuP98\
+        SyREFd6R7ic98Gs0nxFpFqc4GyQtvbYUSIjKx_114UgEeSEXsd8HkgntmjgtqUAAuTk1ByRNZuxw1AgyBTK4zbaUday1qZNXvUFRw8OYSq6HShZF3\
+        2td92Uu81HLc6mrohy14SWF1cZpPlKoMRqfUnkT1jlilp9zKXkpihpEXQpZnU68ZqBs2JKOUujdsig7BGw6lnYxmISy5LGggNndsBGJ_0vAf6pjHX\
+        yokBpqr2z_drj8sv6ZMAkfsa5pn4x9AYNsfUs";
+    let folder = folder_with(&[("task.ron", FROM_ZERO), ("old.ron", solution), ("code.txt", code)]);
+
+    piped(&folder, &["--repl", "code.txt"], "crash S1\nscript new.ron\n");
+    piped(
+        &folder,
+        &["--repl", "code.txt", "--student", "Al"],
+        "crash S1\nscript al.ron\n",
+    );
+    piped(
+        &folder,
+        &["--repl", "code.txt"],
+        "student Bo\ncrash S1\nscript bo.ron\n",
+    );
+    for name in ["old.ron", "new.ron", "al.ron", "bo.ron"] {
+        assert_eq!(
+            crashed_servers(&folder, name),
+            [Command::Crash(NodeId::new(1))],
+            "{name}"
+        );
+        let graded = run(&folder, &format!("grade task.ron {name}"));
+        assert_eq!(graded.code, 0, "{name}: {}{}", graded.out, graded.error);
+    }
+}
+
+#[test]
+fn task_whose_goal_needs_the_former_numbering_keeps_it() {
+    let folder = folder_with(&[
+        (
+            "task.ron",
+            &*FROM_ZERO.replace("S1 is down", "S3 is down and S1 is down"),
+        ),
+        (
+            "solved.ron",
+            "(commands: [(at: 0.0, do: Crash(3)), (at: 0.0, do: Crash(1))])",
+        ),
+    ]);
+    assert_eq!(run(&folder, "grade task.ron solved.ron").code, 0);
+}
+
+#[test]
+fn servers_of_an_experiment_keep_the_numbers_of_its_start() {
     let start = "S0: 1 / S1: 1 / S2: 1";
-    let task =
-        format!(r#"(title: "T", start: {start:?}, time: 0.1, goals: [(end: "S1 is down and S2 is up")])"#);
     let trial = experiment(
         start,
-        r#"commands: [(at: 0.0, do: "crash S1")], measure: Time(until: "a leader")"#,
+        r#"commands: [(at: 0.0, do: "crash S1")], measure: Time(until: "S0 leads")"#,
     );
-    let solution = r#"(commands: [(at: 0.0, do: "crash S1")])"#;
-    let folder = folder_with(&[
-        ("task.ron", &*task),
-        ("trial.ron", &trial),
-        ("typed.ron", solution),
-    ]);
-
-    assert_eq!(run(&folder, "grade task.ron typed.ron").code, 0);
     let parsed = Experiment::parse(&trial, "trial").unwrap();
     let first = parsed.trial(&parsed.cases[0], 1).unwrap();
-    assert_eq!(first.then[0].command, Command::Crash(NodeId::new(1)));
+    assert_eq!(first.then[0].command, Command::Crash(NodeId::new(2)));
 
-    for file in ["task.ron", "trial.ron"] {
-        let out = run(&folder, &format!("check {file}")).out;
-        assert!(out.contains("remark: The names in `start` are not used"), "{out}");
-    }
+    let error = Experiment::parse(&trial.replace("S0 leads", "S3 leads"), "trial").unwrap_err();
+    assert!(error.to_string().contains("No server is called `S3`"), "{error}");
 }
 
 #[test]

@@ -12,27 +12,64 @@ use crate::language::typed_logs::LogTableLabels;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StartStateLabels {
     labels: LogTableLabels,
+    /// True if the servers are `S1`, `S2` and so on, although the author has numbered them differently.
+    has_former_numbering: bool,
 }
 
 impl StartStateLabels {
     /// Returns the labels in the start's `labels` field, or else those in its typed logs.
     pub fn of(start: &Template) -> Self {
         let labels = start.file.labels.clone().or_else(|| start.file.nodes.labels());
+        let mut labels = labels.unwrap_or_default();
+
+        // Rows called `1` or `Leader` are shown with their usual names, and must not capture those words.
+        let has_custom_names = labels.display_names().custom_names().next().is_some();
+        if !has_custom_names && labels.shadows_usual_names() {
+            labels.names = ServerNames::default();
+        }
         Self {
-            labels: labels.unwrap_or_default(),
+            labels,
+            has_former_numbering: false,
         }
     }
 
-    /// Returns the server names that commands and conditions may use.
-    ///
-    /// In released tasks and experiments, `S1` and `1` always mean the first server. So the
-    /// author's names are ignored if any of them looks like a default name.
-    pub fn names(&self) -> &ServerNames {
-        if self.labels.shadows_usual_names() {
-            ServerNames::usual()
-        } else {
-            &self.labels.names
+    /// Returns the labels as releases up to 0.2.0 read them, or `None` if that makes no difference.
+    /// They ignored all names if one looked like a usual name, so `S0` was `S1`.
+    pub(crate) fn with_former_numbering(&self) -> Option<Self> {
+        self.renumbers_servers().then(|| Self {
+            labels: LogTableLabels {
+                names: ServerNames::default(),
+                unwritten: self.labels.unwritten,
+            },
+            has_former_numbering: true,
+        })
+    }
+
+    /// True if the author's names are ignored, as in releases up to 0.2.0.
+    pub const fn has_former_numbering(&self) -> bool {
+        self.has_former_numbering
+    }
+
+    /// True if a name such as `S1` can mean another server than usual.
+    pub(crate) fn renumbers_servers(&self) -> bool {
+        self.labels.shadows_usual_names()
+    }
+
+    /// Returns the text that the hashes of a start get for its numbering, e.g. `\nS0\nS1\nS2`. It is
+    /// empty for the usual numbering. So a solution's hash tells which numbering its student had.
+    pub(crate) fn format_numbering_for_hash(&self) -> String {
+        let mut text = String::new();
+        if self.renumbers_servers() {
+            for (_, name) in self.labels.names.all() {
+                text.extend(["\n", name]);
+            }
         }
+        text
+    }
+
+    /// Returns the server names that commands and conditions may use.
+    pub const fn names(&self) -> &ServerNames {
+        &self.labels.names
     }
 
     /// Returns the server names to display to the user.
@@ -42,22 +79,7 @@ impl StartStateLabels {
 
     /// Returns the labels to store with a run, or `None` if they are the defaults.
     pub fn to_run_labels(&self) -> Option<LogTableLabels> {
-        let labels = LogTableLabels {
-            names: self.names().clone(),
-            unwritten: self.labels.unwritten,
-        };
-        (labels != LogTableLabels::default()).then_some(labels)
-    }
-
-    /// Returns a warning if the server names in the start are ignored.
-    pub fn warn_about_ignored_names(&self) -> Option<&'static str> {
-        // Rows called `1`, `2` and `3` are shown with their usual names anyway.
-        let has_custom_names = self.labels.display_names().custom_names().next().is_some();
-        let are_names_ignored = has_custom_names && self.labels.shadows_usual_names();
-        are_names_ignored.then_some(
-            "The names in `start` are not used, because `S1` and `1` mean its first server here. Use names \
-             such as Ann and Bob",
-        )
+        (self.labels != LogTableLabels::default()).then(|| self.labels.clone())
     }
 }
 
@@ -69,7 +91,9 @@ pub struct ConditionWithServerNames(WrittenCondition);
 impl ConditionWithServerNames {
     /// Resolves the server names in the condition, using the labels of a start.
     pub fn resolve_server_names(&self, labels: &StartStateLabels) -> Result<Condition, ConditionError> {
-        self.0.resolve_with_names(ServerNameResolver::new(labels.names()))
+        let names = ServerNameResolver::new(labels.names());
+        self.0.reject_misleading_names(names)?;
+        self.0.resolve_with_names(names)
     }
 
     /// True if the condition can't be resolved with the default server names alone.

@@ -295,6 +295,9 @@ fn describe_variant_change(
             to_safe_line(title)
         ));
     }
+    if students_task.labels().has_former_numbering() && !current_task.labels().has_former_numbering() {
+        return Some("graded with S1 as the first server, as the student's release showed it".to_owned());
+    }
     if !has_other_start && students_task.variant != current_task.variant {
         return Some("graded with the values that the student had. The task now gives others".to_owned());
     }

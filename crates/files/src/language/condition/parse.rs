@@ -90,6 +90,34 @@ impl WrittenCondition {
             .ok()
     }
 
+    /// Fails for a usual name whose server is shown under another number, as `S3` among `S0` to `S2`.
+    pub(crate) fn reject_misleading_names(
+        &self,
+        names: ServerNameResolver<'_>,
+    ) -> Result<(), ConditionError> {
+        let Self::Text(text) = self else {
+            return Ok(());
+        };
+
+        let mut misleading_name = None;
+        servers::rename_servers(text, |word| {
+            if let Some(id) = parse_fixed_server(word)
+                && names.find_by_custom_name(word, true).is_none()
+                && names.is_misleading_default_name(word, id)
+            {
+                misleading_name.get_or_insert_with(|| word.to_owned());
+            }
+            None
+        });
+        match misleading_name {
+            Some(name) => Err(ConditionError {
+                text: text.clone(),
+                advice: format!("No server is called `{}`", brief(&name)),
+            }),
+            None => Ok(()),
+        }
+    }
+
     /// Returns the condition, with its server names resolved by `names`.
     pub(crate) fn resolve_with_names(
         &self,

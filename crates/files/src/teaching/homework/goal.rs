@@ -114,7 +114,7 @@ impl UnresolvedTaskGoal {
 
         // A resolved condition has no custom server names, but grade tables must show the goal as
         // its author wrote it. So store that wording as the description.
-        if self.condition.needs_custom_names() {
+        if self.condition.needs_custom_names() || labels.renumbers_servers() {
             goal.text = goal.describe(&labels.shown_names());
         }
         Ok(goal)

@@ -48,6 +48,8 @@ pub struct TaskText {
     /// Borrowed for a built-in task, and owned for a teacher's custom task.
     text: Cow<'static, str>,
     name: String,
+    /// True if the text is from a save or a code whose servers have the numbering of 0.2.0.
+    has_former_numbering: bool,
 }
 
 impl TaskText {
@@ -80,6 +82,7 @@ impl TaskText {
         Some(Self {
             text: TASKS.find_text_by_name_and_revision(name)?.into(),
             name: name.to_owned(),
+            has_former_numbering: false,
         })
     }
 
@@ -88,6 +91,16 @@ impl TaskText {
         Self {
             text: text.into(),
             name: name.to_owned(),
+            has_former_numbering: false,
+        }
+    }
+
+    /// Makes the variants of all students number their servers as `task` does.
+    #[must_use]
+    pub fn with_numbering_of(self, task: &Task) -> Self {
+        Self {
+            has_former_numbering: task.labels().has_former_numbering(),
+            ..self
         }
     }
 
@@ -138,7 +151,12 @@ impl TaskText {
     ) -> Result<Task, DocumentError> {
         // The title of a built-in revision never changes, so that title is always the key.
         let key = if self.is_built_in() { None } else { recorded_key };
-        Task::parse_with_variant_key(&self.text, &self.name, student, key)
+        let task = Task::parse_with_variant_key(&self.text, &self.name, student, key)?;
+        Ok(if self.has_former_numbering {
+            task.with_former_numbering()
+        } else {
+            task
+        })
     }
 
     /// Reconstructs the task that a solution's author had: its revision, variant and starting

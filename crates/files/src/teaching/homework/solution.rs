@@ -459,8 +459,8 @@ fn describe_start_change(task: &Task, fingerprints: &SolvedTaskFingerprints) -> 
     None
 }
 
-/// Hashes the task's starting cluster, seed, cut links and broken rules, and the placeholder
-/// values.
+/// Hashes the task's starting cluster, seed, cut links, broken rules and numbering, and the
+/// placeholder values.
 ///
 /// Solution files store the result, so it must be the same in every version. Any difference that it
 /// misses shows up in the final state of the run.
@@ -480,7 +480,7 @@ fn fingerprint_start(task: &Task, values: &BTreeMap<String, String>) -> Fingerpr
     for (name, value) in values {
         lines.push(format!("{name}={value}"));
     }
-    Fingerprint::from_text(&lines.join("\n"))
+    Fingerprint::from_text(&(lines.join("\n") + &task.labels().format_numbering_for_hash()))
 }
 
 /// Hashes the task's limits and goal conditions, ignoring the goals' order and descriptions.

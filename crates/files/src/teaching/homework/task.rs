@@ -63,6 +63,9 @@ pub struct Task {
     pub start: Save,
     /// The start in the former reading, if it has typed logs. Solutions of 0.1.10 begin there.
     pub former_start: Option<Box<Save>>,
+    /// What the task meant up to 0.2.0, if its start has names such as `S0`. Solutions and codes of
+    /// those releases keep that meaning.
+    former_numbering: Option<Box<ResolvedTaskNames>>,
     /// Permitted kinds of commands.
     pub permit: Vec<CommandKind>,
     /// Rules that may be broken and restored.
@@ -79,6 +82,14 @@ pub struct Task {
     pub revision: Option<u32>,
     /// The name of the built-in scene that the task starts from, if any.
     pub scene: Option<String>,
+}
+
+/// The parts of a task that depend on the names of its servers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct ResolvedTaskNames {
+    labels: StartStateLabels,
+    goals: Vec<Goal>,
+    notes: Vec<SceneNote>,
 }
 
 /// The fields that are read before the placeholders are replaced.
@@ -216,24 +227,36 @@ impl Task {
         let text = &fill_placeholders(text, name, &variant)?;
         let file: TaskFile<'_> = deserialize_task_fields(text, name)?;
 
-        // Goals and notes can use server names that the starting state defines.
         let template = Template::parse_start(file.start, text, name)?;
-        variant.labels = StartStateLabels::of(&template);
-        let error_at_location = |(location, problem)| DocumentError::Part {
-            name: name.to_owned(),
-            place: save::format_error_position(text, Some(location)),
-            problem,
-        };
-        let goals = file.resolve_goals(&variant.labels).map_err(error_at_location)?;
-        let notes = file.resolve_notes(&variant.labels).map_err(error_at_location)?;
-
         let start = build_start(&template, variant.seed)?;
         let former_start = template
             .with_former_logs()
             .and_then(|template| build_start(&template, variant.seed).ok());
         let to_document_error = |(field, problem)| error_at_field(text, name, field, problem);
-        file.validate_conditions(&start, &goals, &notes)
-            .map_err(to_document_error)?;
+        let error_at_location = |(location, problem)| DocumentError::Part {
+            name: name.to_owned(),
+            place: save::format_error_position(text, Some(location)),
+            problem,
+        };
+
+        // Goals and notes can use server names that the starting state defines.
+        let resolve_names = |labels: StartStateLabels| -> Result<_, DocumentError> {
+            let goals = file.resolve_goals(&labels).map_err(error_at_location)?;
+            let notes = file.resolve_notes(&labels).map_err(error_at_location)?;
+            file.validate_conditions(&start, &goals, &notes)
+                .map_err(to_document_error)?;
+            Ok(ResolvedTaskNames { labels, goals, notes })
+        };
+        let labels = StartStateLabels::of(&template);
+        let mut former_numbering = labels
+            .with_former_numbering()
+            .and_then(|labels| resolve_names(labels).ok());
+
+        // A goal about `S3` among `S0` to `S2` is possible only in the former numbering. Such a task
+        // must still open, or its solutions could not be graded.
+        let ResolvedTaskNames { labels, goals, notes } =
+            resolve_names(labels).or_else(|error| former_numbering.take().ok_or(error))?;
+        variant.labels = labels;
         file.validate_goals_limits_and_schedule(&start, &goals)
             .map_err(to_document_error)?;
 
@@ -241,6 +264,7 @@ impl Task {
         let task_name = neutralised(&file_stem.to_string_lossy());
         Ok(Self {
             former_start: former_start.map(Box::new),
+            former_numbering: former_numbering.map(Box::new),
             ..file.into_task(task_name, variant, start, goals, notes)
         })
     }
@@ -260,7 +284,18 @@ impl Task {
             // The starting state was parsed from a text, so serializing it can't fail.
             Err(_) => String::new(),
         };
-        digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
+        let text = text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1);
+        digest(&(text + &self.labels().format_numbering_for_hash()))
+    }
+
+    /// Switches to the numbering of the servers that this task had up to 0.2.0.
+    pub(super) fn with_former_numbering(mut self) -> Self {
+        if let Some(former) = self.former_numbering.take() {
+            self.variant.labels = former.labels;
+            self.goals = former.goals;
+            self.notes = former.notes;
+        }
+        self
     }
 
     /// If a solution began with an earlier start of this task, switches to that start.
@@ -272,8 +307,8 @@ impl Task {
     }
 
     /// Switches to the oldest start that this task had in an earlier release, and that `is_match`
-    /// accepts: a revision of its built-in scene, or its typed logs in the former reading.
-    /// Otherwise, returns the task unchanged.
+    /// accepts: a revision of its built-in scene, its typed logs in the former reading, or its former
+    /// numbering. Otherwise, returns the task unchanged.
     pub(super) fn with_matching_earlier_start(self, is_match: impl Fn(&Self) -> bool) -> Self {
         // A name such as `figure-8@1` already pins a revision.
         let scene = self.scene.as_deref().filter(|scene| !scene.contains('@'));
@@ -285,9 +320,10 @@ impl Task {
 
         let earlier_task = earlier_revisions
             .chain(self.former_start.as_deref().cloned())
+            .chain(self.former_numbering.is_some().then(|| self.start.clone()))
             .map(|start| Self {
                 start,
-                ..self.clone()
+                ..self.clone().with_former_numbering()
             })
             .find(is_match);
         earlier_task.unwrap_or(self)
@@ -547,6 +583,7 @@ impl TaskFile<'_> {
             notes,
             start,
             former_start: None,
+            former_numbering: None,
             permit,
             rules: self.rules.into_iter().collect(),
             most: command_limit,

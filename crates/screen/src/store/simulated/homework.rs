@@ -90,6 +90,7 @@ impl Homework {
             })?,
         };
         let task = text.task_of(solution).map_err(|error| error.to_string())?;
+        let text = text.with_numbering_of(&task);
 
         let mut answers = solution.answers.clone();
         answers.resize(task.questions.len(), String::new());
