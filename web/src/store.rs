@@ -471,7 +471,7 @@ mod tests {
         let save = store.load_run("figure-8", &Watcher::default()).unwrap();
         assert_eq!(
             store.save_run("mine", &save, Overwrite::Ask),
-            Ok(PathBuf::from("mine"))
+            Ok(PathBuf::from("mine").into())
         );
         assert!(matches!(
             store.save_run("mine", &save, Overwrite::Ask),

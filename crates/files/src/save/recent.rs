@@ -95,12 +95,12 @@ mod tests {
 
         let save = here.load("one-node").unwrap();
         for name in &names {
-            let path = here.write_run(
+            let written = here.write_run(
                 &here.target(name).unwrap(),
                 &save.clone().into(),
                 crate::save::Overwrite::Ask,
             );
-            here.remember(&path.unwrap());
+            here.remember(&written.unwrap().path);
         }
 
         let listed = there.list();

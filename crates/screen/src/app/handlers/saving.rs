@@ -230,7 +230,7 @@ mod tests {
         });
         keyboard.press("s");
 
-        sender.send(Ok(PathBuf::from("slow"))).unwrap();
+        sender.send(Ok(Path::new("slow").to_owned().into())).unwrap();
         drop(sender);
         keyboard.wait(33);
 
