@@ -1,4 +1,4 @@
-# Makes a release for each tag such as v0.2.0. A system that fails does not hold back the others.
+# Makes a release for each tag such as v0.3.0. A system that fails does not hold back the others.
 name: Release
 
 on:
@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - name: Compare the tag with the version
         run: |
           version=$(cargo metadata --no-deps --format-version 1 | jq -r '.packages[] | select(.name == "raft-play").version')
