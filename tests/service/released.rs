@@ -46,6 +46,20 @@ fn assert_values(server: &str, expected: &Value) {
     }
 }
 
+/// Checks that a write needs the token. So does a read, unless the folder stores another choice.
+fn assert_access_without_token(server: &str, expected: &Value) {
+    let read_status = expected["read_without_token"].as_u64().unwrap_or(401);
+    let requests = [
+        ("PUT", "/kv/x", 401),
+        ("GET", "/kv/x", read_status),
+        ("HEAD", "/backup", read_status),
+    ];
+    for (method, path, expected_status) in requests {
+        let status = patiently(method, &format!("{server}{path}"), &[], "").0;
+        assert_eq!(u64::from(status), expected_status, "{method} {path}");
+    }
+}
+
 fn json(url: &str) -> Value {
     serde_json::from_str(&patiently("GET", url, &[], "").2).unwrap()
 }
@@ -58,7 +72,8 @@ fn json(url: &str) -> Value {
 ///   release's backup. The base is stored under a hidden key, which `keys` does not count.
 /// - `4b3db4ca/serve-dirs/base-of-sessions` has a base only for sessions, as does that release's
 ///   backup. It lacks S3, which `addresses` lists as a voter that has taken part.
-/// - `d5ecd635/serve-dirs/token` has no stored choice about reads. The path of its token file is relative.
+/// - `d5ecd635/serve-dirs/token` has no stored choice about reads, and `b45fcc47/serve-dirs` have one.
+///   The paths of their token files are relative.
 #[test]
 fn folders_keep_values_tags_sessions_and_members() {
     for (file, expected) in stored("serve-dirs", "tar.gz") {
@@ -77,10 +92,7 @@ fn folders_keep_values_tags_sessions_and_members() {
                 let server = format!("http://127.0.0.1:{port}");
                 assert_values(&server, &expected);
                 if expected.get("token").is_some() {
-                    for (method, path) in [("PUT", "/kv/x"), ("GET", "/kv/x"), ("HEAD", "/backup")] {
-                        let status = patiently(method, &format!("{server}{path}"), &[], "").0;
-                        assert_eq!(status, 401, "{method} {path}");
-                    }
+                    assert_access_without_token(&server, &expected);
                 }
                 if let Some(request) = expected.get("repeated_request") {
                     let headers = ["Raft-Session", "Raft-Serial"]

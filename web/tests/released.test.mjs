@@ -80,14 +80,52 @@ test("links open their step, their cluster and its past", async () => {
     }
 });
 
+/** Returns a browser that has the storage and the history of a sample. */
+async function restoreBrowser(storage) {
+    const context = await newContext();
+    await context.addInitScript((storage) => {
+        history.replaceState(storage.state, "");
+        Object.assign(localStorage, storage.localStorage);
+        Object.assign(sessionStorage, storage.sessionStorage);
+    }, storage);
+    return context;
+}
+
+/** Returns the words that the page shows. */
+async function readPage(person) {
+    await person.frame();
+    return toOneLine(await person.page.locator("body").innerText());
+}
+
+const BROWSER_SAMPLES = await stored(/browser\/.*\.storage\.json$/);
+
+test("a browser keeps its theme, and its place in a quiz, a level and a lecture", async () => {
+    for (const [path, text, expected] of BROWSER_SAMPLES.filter(([, , expected]) => !expected.reload)) {
+        const storage = JSON.parse(text);
+        const person = await visit(await restoreBrowser(storage), storage.address);
+        const shown = await readPage(person);
+        for (const words of [today(expected.text), ...(expected.marks ?? [])]) {
+            assert.ok(shown.includes(words), `${path}: no “${words}” in ${shown}`);
+        }
+        assert.equal(await person.page.locator("html").getAttribute("data-theme"), expected.theme ?? "light", path);
+        await person.leaves();
+    }
+});
+
+test("a place from a later release is ignored, and the address still opens", async () => {
+    const storage = JSON.parse(await read("b45fcc47/browser/quiz.storage.json"));
+    const [[key, place]] = Object.entries(storage.sessionStorage);
+    storage.sessionStorage[key] = JSON.stringify({ version: 1000, details: JSON.parse(place).details });
+
+    const person = await visit(await restoreBrowser(storage), storage.address);
+    assert.match(await readPage(person), /Question 1\b/);
+    await person.leaves();
+});
+
 test("a browser keeps its run, its saves and its place in the course", async () => {
-    for (const [path, text, expected] of await stored(/browser\/.*\.storage\.json$/)) {
-        const [storage, context] = [JSON.parse(text), await newContext()];
-        await context.addInitScript((storage) => {
-            history.replaceState(storage.state, "");
-            Object.assign(localStorage, storage.localStorage);
-            Object.assign(sessionStorage, storage.sessionStorage);
-        }, storage);
+    for (const [path, text, expected] of BROWSER_SAMPLES.filter(([, , expected]) => expected.reload)) {
+        const storage = JSON.parse(text);
+        const context = await restoreBrowser(storage);
         for (const { load, shows } of [{ shows: expected.reload }, ...expected.saves]) {
             const person = await visit(context, storage.address);
             await run(person, load ? [`open ${load}`] : []);
