@@ -20,7 +20,7 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/test
       - if: runner.os == 'Linux'
         run: sudo apt-get install --yes musl-tools

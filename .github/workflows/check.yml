@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # tools/compatible reads the releases from the history.
           fetch-depth: 0
@@ -22,10 +22,10 @@ jobs:
           --target wasm32-unknown-unknown,x86_64-pc-windows-msvc,aarch64-apple-darwin
       - run: rustup override set 1.100.1
       - uses: Swatinem/rust-cache@v2
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           # The newest version that `golab` supports.
           go-version: "1.26"

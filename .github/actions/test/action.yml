@@ -5,7 +5,11 @@ runs:
   using: composite
   steps:
     - uses: Swatinem/rust-cache@v2
-    - uses: actions/setup-go@v6
+    # The lab's tests run a server in JavaScript.
+    - uses: actions/setup-node@v7
+      with:
+        node-version: 26
+    - uses: actions/setup-go@v7
       with:
         # The newest version that `golab` supports.
         go-version: "1.26"
