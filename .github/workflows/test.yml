@@ -22,7 +22,9 @@ jobs:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/test
 
+  # After a push, page.yml runs the checks, because it must wait for them.
   check:
+    if: github.event_name != 'push'
     uses: ./.github/workflows/check.yml
 
   # New advisories appear without a commit, so nothing that publishes waits for this job.
