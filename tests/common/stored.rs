@@ -29,11 +29,27 @@ pub fn stored(kind: &str, ending: &str) -> impl Iterator<Item = (String, Value)>
         .filter(|path| path.extension().is_some_and(|own| own == "json"));
     notes.map(move |note| {
         println!("{}", note.display());
-        (
-            note.with_extension(ending).display().to_string(),
-            serde_json::from_slice(&fs::read(note).unwrap()).unwrap(),
-        )
+        let mut expected = serde_json::from_slice(&fs::read(&note).unwrap()).unwrap();
+        if note.starts_with(Path::new(RELEASED).join("b45fcc47")) {
+            remove_request_counts(&mut expected);
+        }
+        (note.with_extension(ending).display().to_string(), expected)
     })
+}
+
+/// Removes `clients` from each `shows`.
+///
+/// The samples of 0.2.0 count the requests of the run that wrote them. The tests read a cluster with
+/// `run`, which counts only its own requests, and did so in 0.2.0 too.
+fn remove_request_counts(expected: &mut Value) {
+    if let Some(Value::Object(shows)) = expected.get_mut("shows") {
+        shows.remove("clients");
+    }
+    for list in ["past", "slides"] {
+        if let Some(Value::Array(steps)) = expected.get_mut(list) {
+            steps.iter_mut().for_each(remove_request_counts);
+        }
+    }
 }
 
 pub fn unpacked(archive: impl AsRef<Path>) -> tempfile::TempDir {

@@ -231,6 +231,13 @@ fn share_codes_open_the_same_run_or_warn() {
                 .unwrap()
                 .remove("messages_delivered");
         }
+        if file.ends_with("handout.txt") {
+            // The sample was opened without a name. The screen of the tests has a student's seed.
+            let code = fs::read_to_string(&file).unwrap();
+            let found = report(empty_folder(), &["run", "--share", code.trim(), "--for", "0s"]);
+            assert_shows(&found, &expected["shows"], "");
+            expected["shows"].as_object_mut().unwrap().remove("seed");
+        }
         // These two codes open with a warning, but give another run. In 0.1.0, tied timers expired
         // later instead of at once, and a removed leader did not transfer its leadership.
         if !(is_first && (file.ends_with("tied-timers.txt") || file.ends_with("leader-removed.txt"))) {
