@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { LAPTOP, open } from "./browser.mjs";
+import { LAPTOP, SLOW, open } from "./browser.mjs";
 
 const textOf = ({ page }, selector) => page.locator(selector).innerText();
 
-test("the question of a link uses the names of its servers", async () => {
+test("the question of a link uses the names of its servers", SLOW, async () => {
     const logs = "S0:+1+2/S1:+1/S2:+1+2/S3:+1+2/S4:+1+2";
     const person = await open(`#logs=${logs}&possible=S0+leads+next`, LAPTOP);
     assert.match((await person.stage()).verdict?.headline ?? "", /S0 .* Yes/);
@@ -45,7 +45,7 @@ test("the details of an entry agree with its picture", async () => {
     await person.leaves();
 });
 
-test("quizzes and levels explain in sentences for a student", async () => {
+test("quizzes and levels explain in sentences for a student", SLOW, async () => {
     const person = await open("#seed=1", LAPTOP);
     const levels = ["majority", "one-server", "elections", "partition", "who-may-win", "one-vote", "log"];
     for (const address of ["quiz=g4-1", "quiz=g4-3", ...levels.map((level) => `learn=${level}`)]) {

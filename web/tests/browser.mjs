@@ -21,6 +21,12 @@ const CHROMIUM = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/go
 /** How long a page may take for anything, in milliseconds. CI machines are slow. */
 const PATIENCE = Number(process.env.PATIENCE ?? 60_000);
 
+const IS_QUICK = Boolean(process.env.QUICK_CHECK);
+/** The options of a test that is too slow for CI. */
+export const SLOW = { skip: IS_QUICK && "slow; ./check runs it" };
+/** Returns the cases that a test should try: in CI only the first `count`, and otherwise all. */
+export const sample = (cases, count = 1) => (IS_QUICK ? cases.slice(0, count) : cases);
+
 export const PHONE = { viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true };
 export const LAPTOP = { viewport: { width: 1366, height: 650 } };
 export const PROJECTOR = { viewport: { width: 1920, height: 1080 } };

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-import { LAPTOP, open } from "./browser.mjs";
+import { LAPTOP, SLOW, open, sample } from "./browser.mjs";
 
 const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 const PHONE = { hasTouch: true, isMobile: true, viewport: { width: 390, height: 844 } };
@@ -33,12 +33,12 @@ test("a phone opens a scene by touch", async () => {
     await person.leaves();
 });
 
-for (const viewport of [
+for (const viewport of sample([
     { width: 1024, height: 768 },
     { width: 1440, height: 900 },
     { width: 800, height: 580 },
     { width: 390, height: 844 },
-]) {
+])) {
     test(`at ${viewport.width} × ${viewport.height}, servers stay where they are while time runs`, async () => {
         const person = await open("#seed=42", { viewport });
         const { page } = person;
@@ -72,7 +72,7 @@ for (const [name, size] of [["screen", {}], ["phone", PHONE]]) {
     });
 }
 
-test("earlier entries of a long log can be seen", async () => {
+test("earlier entries of a long log can be seen", SLOW, async () => {
     const person = await open("#seed=42");
     const { page } = person;
     await person.until(leads);
@@ -98,7 +98,7 @@ test("earlier entries of a long log can be seen", async () => {
     await person.leaves();
 });
 
-test("a key that selects a server shows it, and closing it selects the leader again", async () => {
+test("a key that selects a server shows it, and closing it selects the leader again", SLOW, async () => {
     const person = await open("#seed=42");
     const { id } = leads(await person.until(leads));
     const other = (id % 5) + 1;
@@ -134,7 +134,7 @@ test("a link to a note, and the way back from it, show the cluster of each note"
 });
 
 for (const [name, size] of [["mouse", {}], ["finger", PHONE]]) {
-    test(`a lecture needs only its button and a ${name}`, async () => {
+    test(`a lecture needs only its button and a ${name}`, SLOW, async () => {
         const person = await open("#lecture=election,figure-8", size);
         const { page } = person;
         const forward = page.locator(".turns [data-do=PgDn]");
@@ -248,7 +248,7 @@ test("a note can be hidden while time runs", async () => {
     await person.leaves();
 });
 
-test("a click on an entry says why it is there", async () => {
+test("a click on an entry says why it is there", SLOW, async () => {
     const person = await open("#seed=42");
     await person.until(({ servers }) => servers.every(({ log }) => log.length > 0));
     await person.page.locator("[data-entry='2-1']").click();
@@ -256,7 +256,7 @@ test("a click on an entry says why it is there", async () => {
     await person.leaves();
 });
 
-test("links, messages, keys and branches are shown beside the picture", async () => {
+test("links, messages, keys and branches are shown beside the picture", SLOW, async () => {
     const person = await open("#seed=42");
     const { page } = person;
     const choose = (name) => person.chooses(name);
@@ -288,7 +288,7 @@ test("links, messages, keys and branches are shown beside the picture", async ()
     await person.leaves();
 });
 
-test("islands are made by taps, and healed again", async () => {
+test("islands are made by taps, and healed again", SLOW, async () => {
     const person = await open("#seed=42", PHONE);
     const { page } = person;
     await person.until(leads);
@@ -310,7 +310,7 @@ test("islands are made by taps, and healed again", async () => {
     await person.leaves();
 });
 
-test("a third island can be made with keys", async () => {
+test("a third island can be made with keys", SLOW, async () => {
     const person = await open("#seed=42");
     await person.until(leads);
     await person.press("2", "|", "|", "5", "Enter");
@@ -372,7 +372,7 @@ test("the text screen has no barriers that axe-core finds", async () => {
     await person.leaves();
 });
 
-for (const [colorScheme, size] of [["light", {}], ["dark", PHONE]]) {
+for (const [colorScheme, size] of sample([["light", {}], ["dark", PHONE]])) {
     test(`the ${colorScheme} surface has no barriers that axe-core finds`, async () => {
         const person = await open("#seed=42", { ...size, colorScheme, reducedMotion: "reduce" });
         const check = async (what) => assert.deepEqual(await barriers(await person.frame()), [], what);

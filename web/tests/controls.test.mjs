@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, open } from "./browser.mjs";
 
 const termsOf = async (person) => (await person.stage()).servers[0].log.map(({ term }) => term);
 
@@ -90,7 +90,7 @@ test("compared logs scroll on a phone", async () => {
     await person.leaves();
 });
 
-test("the speaker's window obeys arrows, survives a reload, and follows the page", async () => {
+test("the speaker's window obeys arrows, survives a reload, and follows the page", SLOW, async () => {
     const person = await open("#lecture=raft-basics&from=3.1", LAPTOP);
     const opens = person.page.waitForEvent("popup");
     await person.page.mouse.move(5, 5);
@@ -116,7 +116,7 @@ test("the speaker's window obeys arrows, survives a reload, and follows the page
     await person.leaves();
 });
 
-test("Ctrl+P prints the slides, also while one plays", async () => {
+test("Ctrl+P prints the slides, also while one plays", SLOW, async () => {
     const person = await open("#lecture=raft-basics&from=10.1", LAPTOP);
     await person.runs("speed 1/1000");
     await person.press("PageDown");

@@ -5,7 +5,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, open } from "./browser.mjs";
 
 const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
@@ -90,7 +90,7 @@ async function assertAccessible(page) {
     assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
 }
 
-test("the lessons and all levels fit on a phone, can be won with buttons, and no word comes before its explanation", async () => {
+test("the lessons and all levels fit on a phone, can be won with buttons, and no word comes before its explanation", SLOW, async () => {
     const folder = new URL("../../assets/course/", import.meta.url);
     const read = (name) => readFile(new URL(name, folder), "utf8");
     const names = (await readdir(folder)).filter((name) => !name.startsWith("."));
@@ -139,7 +139,7 @@ test("the course follows the keyboard, and the address follows the course", asyn
     await person.leaves();
 });
 
-test("on a laptop, the lesson is the largest text, and its button is next to it", async () => {
+test("on a laptop, the lesson is the largest text, and its button is next to it", SLOW, async () => {
     for (const [place, keys, lesson, button] of [
         ["core.crash", [], "Raft lets one server decide", "Crash S1"],
         ["core-check.check", [], "The message also gives the index", "Yes"],
@@ -160,7 +160,7 @@ test("on a laptop, the lesson is the largest text, and its button is next to it"
     }
 });
 
-test("a verb that is pressed during a turn acts as it would after the turn", async () => {
+test("a verb that is pressed during a turn acts as it would after the turn", SLOW, async () => {
     const person = await open("#learn=reads");
     const { page } = await person.press("p", "2", "g", "t");
     assert.notEqual((await person.stage()).servers[1].role, "leader");
@@ -224,7 +224,7 @@ test("a double tap acts once", async () => {
     await person.leaves();
 });
 
-test("the level about a vote shows that vote, also after Undo", async () => {
+test("the level about a vote shows that vote, also after Undo", SLOW, async () => {
     const person = await open("#learn=disk", { reducedMotion: "reduce" });
     const { page } = person;
     const votes = () => page.locator(".board text", { hasText: "voted for" }).allTextContents();
@@ -243,7 +243,7 @@ test("the level about a vote shows that vote, also after Undo", async () => {
     await person.leaves();
 });
 
-test("a phone names the message that a level is about", async () => {
+test("a phone names the message that a level is about", SLOW, async () => {
     for (const [level, keys, label] of [["log", [], "x=2 stuck"], ["one-vote", ["g"], "no-op"], ["figure-8", ["2", "r"], "no-op"]]) {
         const person = await open(`#learn=${level}`, { ...PHONE, reducedMotion: "reduce" });
         await (await person.press(...keys)).until(({ course }) => !course.next);

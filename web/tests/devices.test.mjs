@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { open } from "./browser.mjs";
+import { SLOW, open, sample } from "./browser.mjs";
 
 const TOUCH = { hasTouch: true, isMobile: true };
 const focused = ({ page }) => page.evaluate(() => document.activeElement.ariaLabel ?? document.activeElement.textContent);
@@ -27,7 +27,7 @@ for (const [device, options, sizes] of [
     test(`on a ${device}, no button is covered`, async () => {
         const person = await open("#scene=stale-read&note=4", options);
         const { page } = person;
-        for (const [width, height] of sizes) {
+        for (const [width, height] of sample(sizes)) {
             const size = `${width} × ${height}`;
             await page.setViewportSize({ width, height });
             await person.frame();
@@ -62,7 +62,7 @@ test("zoom enlarges the letters", async () => {
     await person.leaves();
 });
 
-test("on a tablet with a keyboard, text goes to the text field", async () => {
+test("on a tablet with a keyboard, text goes to the text field", SLOW, async () => {
     const person = await open("#scene=figure-8", { ...TOUCH, viewport: { width: 1024, height: 768 } });
     const { page } = person;
     const openers = [

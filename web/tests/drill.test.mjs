@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-import { PHONE, open } from "./browser.mjs";
+import { PHONE, SLOW, open } from "./browser.mjs";
 
-test("twelve messages can be answered on a phone, and the missed kinds come again", async () => {
+test("twelve messages can be answered on a phone, and the missed kinds come again", SLOW, async () => {
     const person = await open("#quiz=g4-7-server", PHONE);
     const { page } = person;
     const drill = page.getByRole("region", { name: "You are the server" });

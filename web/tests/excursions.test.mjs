@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, drop, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, drop, open } from "./browser.mjs";
 
 /** Presses keys, and plays each step, slide or turn to its end. */
 const does = (person, ...keys) =>
@@ -66,7 +66,7 @@ test("a quiz, a drill and a level continue after a search and after a reload", a
     await person.leaves();
 });
 
-test("random excursions and reloads from every activity end at the same place", async () => {
+test("random excursions and reloads from every activity end at the same place", SLOW, async () => {
     let state = 2027;
     const pick = (items) => {
         state = (state * 48_271) % 2_147_483_647;
@@ -103,7 +103,7 @@ test("random excursions and reloads from every activity end at the same place", 
     await person.leaves();
 });
 
-test("a scene during a lecture plays its own notes, and a button returns to the slide", async () => {
+test("a scene during a lecture plays its own notes, and a button returns to the slide", SLOW, async () => {
     for (const device of [LAPTOP, PHONE]) {
         const person = await open("#lecture=raft-basics&from=27.1", device);
         const place = await placeOf(person);
@@ -120,7 +120,7 @@ test("a scene during a lecture plays its own notes, and a button returns to the 
     }
 });
 
-test("the run of an answer leaves nothing behind", async () => {
+test("the run of an answer leaves nothing behind", SLOW, async () => {
     const person = await open("#nodes=5&seed=42", LAPTOP);
     await person.runs(1000, "write x=1", 500);
     const place = await placeOf(person);

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { drop, open, site, visit } from "./browser.mjs";
+import { SLOW, drop, open, site, visit } from "./browser.mjs";
 
 const leads = ({ servers }) => servers.find(({ role }) => role === "leader");
 
-test("a friend sees the moment of the link, with the same headline", async () => {
+test("a friend sees the moment of the link, with the same headline", SLOW, async () => {
     const person = await open("#scene=figure-8");
     const click = (name) => person.page.getByRole("button", { name }).click();
     await click("Answer");
@@ -63,7 +63,7 @@ test("a file opens in UTF-8 or UTF-16, and other encodings are refused", async (
     await person.leaves();
 });
 
-test("a lecturer gives a lecture with a scene of her own, and reads the notes in another window", async () => {
+test("a lecturer gives a lecture with a scene of her own, and reads the notes in another window", SLOW, async () => {
     const person = await open("#seed=1");
     const scene = `(title: "Mine", nodes: 3, notes: [
         (text: "Who leads?", lecture: (show: "Who will lead?", say: ["Ask the back row."], until: "a leader", then: "One of them")),

@@ -10,7 +10,7 @@ import { test } from "node:test";
 
 import { launch } from "puppeteer-core";
 
-import { site } from "./browser.mjs";
+import { SLOW, site } from "./browser.mjs";
 
 const FIREFOX = process.env.FIREFOX ?? ["/usr/bin/firefox-esr", "/usr/bin/firefox"].find(existsSync);
 
@@ -75,7 +75,7 @@ test("Firefox opens a link, takes clicks and keys, and runs the same cluster", {
         assert.equal(hash, JSON.parse(stdout).trace_hash);
     }));
 
-test("Firefox obeys a clicker, prints the slides, and hands in a file that passes", { skip }, () =>
+test("Firefox obeys a clicker, prints the slides, and hands in a file that passes", { skip: skip || SLOW.skip }, () =>
     withFirefox(async (page, sees) => {
         await page.goto(`${site}#lecture=raft-basics&from=2.1`);
         await sees(".turns", "2.1");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { open, visit } from "./browser.mjs";
+import { SLOW, open, visit } from "./browser.mjs";
 
 const run = (person, ...lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
 const hash = (person) => person.lab((lab) => lab.traceHash());
@@ -55,7 +55,7 @@ test("a lecture does not lose the homework", async () => {
     await person.leaves();
 });
 
-test("an untouched tab leaves the automatic save alone", async () => {
+test("an untouched tab leaves the automatic save alone", SLOW, async () => {
     const person = await open("#scene=figure-8");
     await run(person, "crash 2");
     const last = await stored(person, "last");

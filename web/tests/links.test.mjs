@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { newContext, open, site } from "./browser.mjs";
+import { SLOW, newContext, open, site } from "./browser.mjs";
 
 const read = (path) => readFile(new URL(path, import.meta.url), "utf8");
 const says = ({ page }) => page.locator("#says").textContent();
@@ -72,7 +72,7 @@ async function withHalfTheProgram(route) {
     await route.fulfill({ body: body.subarray(0, body.length / 2) });
 }
 
-test("the page says that it loads, or why it can't start", async () => {
+test("the page says that it loads, or why it can't start", SLOW, async () => {
     const context = await newContext();
     const damaged = (await read("../dist/index.html")).replace("export class Board", "export class (");
     for (const [prepare, words] of [
@@ -94,7 +94,7 @@ test("the page says that it loads, or why it can't start", async () => {
     await context.close();
 });
 
-test("in a sandbox, dialogs and “Share” work", async () => {
+test("in a sandbox, dialogs and “Share” work", SLOW, async () => {
     const context = await newContext();
     const page = await context.newPage();
     const html = `<iframe sandbox="allow-scripts" src="${site}?embed#seed=1" width="800" height="580"></iframe>`;

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, open } from "./browser.mjs";
 
 const STILL = { ...LAPTOP, reducedMotion: "reduce" };
 
@@ -158,7 +158,7 @@ test("“More” can be searched, leaves the cluster free, and has the rules as 
     await person.leaves();
 });
 
-test("the program accepts each item of “More”", async () => {
+test("the program accepts each item of “More”", SLOW, async () => {
     const person = await withLeader();
     const { page } = person;
     await person.press("1");
@@ -202,7 +202,7 @@ test("timers, faults, leases and the state of Figure 2 are shown", async () => {
     await person.leaves();
 });
 
-test("servers glide, a new entry lands in its cell, and a deleted one vanishes", async () => {
+test("servers glide, a new entry lands in its cell, and a deleted one vanishes", SLOW, async () => {
     const person = await withLeader(LAPTOP);
     /** Returns the places that a shape has after some commands, until it rests or is gone. */
     const track = (selector, inputs) =>
@@ -229,7 +229,7 @@ test("servers glide, a new entry lands in its cell, and a deleted one vanishes",
     await person.leaves();
 });
 
-test("“:export” saves the view on the screen, and the picture stands by itself", async () => {
+test("“:export” saves the view on the screen, and the picture stands by itself", SLOW, async () => {
     const person = await withLeader();
     const { page } = person;
     const saved = async (act) => {

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, open, sample } from "./browser.mjs";
 
 const logsOf = async (person) => (await person.stage()).servers.map(({ log }) => log.map(({ term }) => term).join(" "));
 const button = ({ page }, name) => page.getByRole("button", { name, exact: true });
@@ -63,7 +63,7 @@ test("links name logs, a question and a quiz", async () => {
     assert.equal(writeLink(parts), "#logs=1+2+t2+c1/-+t1&possible=S2+leads+next");
 });
 
-test("each link in the key of a sheet gives the key's answer", async () => {
+test("each link in the key of a sheet gives the key's answer", SLOW, async () => {
     const folder = await mkdtemp(join(tmpdir(), "sheet-"));
     execFileSync(process.env.RAFT_PLAY, ["quiz", "--seed", "7", "--sheet", join(folder, "exam.html")]);
     const key = await readFile(join(folder, "exam-key.html"), "utf8");
@@ -78,7 +78,7 @@ test("each link in the key of a sheet gives the key's answer", async () => {
     await person.leaves();
 });
 
-for (const [device, options] of [["laptop", LAPTOP], ["phone", PHONE]]) {
+for (const [device, options] of sample([["laptop", LAPTOP], ["phone", PHONE]])) {
     test(`on a ${device}, one click asks about a server, an entry or the state`, async () => {
         const person = await begin("#logs=1+2+4/1+2/1+2/1/1+3", options);
         const { page } = person;
@@ -147,7 +147,7 @@ test("an edit after a long pause gets its own verdict", async () => {
     await person.leaves();
 });
 
-test("the questions are not offered in a task, or while a note asks", async () => {
+test("the questions are not offered in a task, or while a note asks", SLOW, async () => {
     const person = await begin("#seed=1");
     const offers = person.page.locator("[data-ask], .more [data-do=e]");
     for (const [link, count] of [["#logs=1/1/1", 4], ["#task=two-down&student=Ada", 0], ["#scene=stale-read&note=3", 0]]) {
@@ -160,7 +160,7 @@ test("the questions are not offered in a task, or while a note asks", async () =
     await person.leaves();
 });
 
-test("the quiz has its seed in the address, and shows terms", async () => {
+test("the quiz has its seed in the address, and shows terms", SLOW, async () => {
     const person = await begin("#seed=7", PHONE);
     const { page } = person;
     await person.chooses("Scenes");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { PHONE, open } from "./browser.mjs";
+import { PHONE, SLOW, open } from "./browser.mjs";
 
 const STILL = { reducedMotion: "reduce" };
 const PHONES = [[360, 640], [390, 844], [640, 360], [844, 390]];
@@ -149,7 +149,7 @@ test("a screen reader is told the first note of a scene, and the messages of the
     await person.leaves();
 });
 
-test("on a phone, Learn and Share stay within reach, and so do the ways out of the course", async () => {
+test("on a phone, Learn and Share stay within reach, and so do the ways out of the course", SLOW, async () => {
     const person = await open("", { ...PHONE, ...STILL });
     const { page } = person;
     const check = (state) =>
@@ -207,7 +207,7 @@ const MOVE =
     "S1 sent x=2 to S2 and S3, but the partition dropped both messages. S2 timed out first, and asked S3 for its vote. " +
     "S3 refused, because its own log ends in a newer term than that of S2.";
 
-test("long lessons leave room for the picture and the buttons", async () => {
+test("long lessons leave room for the picture and the buttons", SLOW, async () => {
     const person = await open("#learn=majority", { ...PHONE, ...STILL });
     const { page } = person;
     await page.evaluate(async () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, PROJECTOR, open } from "./browser.mjs";
+import { LAPTOP, PHONE, PROJECTOR, SLOW, open, sample } from "./browser.mjs";
 import { flaws, picture } from "./reader.mjs";
 
 /** Returns the inputs of a random run. */
@@ -118,7 +118,8 @@ async function listen(person, { servers, client }, stage) {
 }
 
 test("a screen reader gets the picture of the course", async () => {
-    for (const [place, keys] of [["core-partition.two-writes", "2"], ["core-check.check", "1"], ["log", "n"], ["disk", "g"], ["majority", "pnc"]]) {
+    const places = [["core-partition.two-writes", "2"], ["core-check.check", "1"], ["log", "n"], ["disk", "g"], ["majority", "pnc"]];
+    for (const [place, keys] of sample(places)) {
         const person = await open(`#learn=${place}`, { ...LAPTOP, reducedMotion: "reduce" });
         const stage = await (await person.press(...keys)).until(({ runs }) => !runs);
         await person.frame();
@@ -127,8 +128,8 @@ test("a screen reader gets the picture of the course", async () => {
     }
 });
 
-for (const [seed, [device, options]] of Object.entries({ phone: PHONE, laptop: LAPTOP, projector: PROJECTOR }).entries()) {
-    test(`on a ${device}, random runs of 1 to 9 servers are read back`, async () => {
+for (const [seed, [device, options]] of sample(Object.entries({ phone: PHONE, laptop: LAPTOP, projector: PROJECTOR })).entries()) {
+    test(`on a ${device}, random runs of 1 to 9 servers are read back`, SLOW, async () => {
         const person = await open("#seed=1", { ...options, reducedMotion: "reduce" });
         const seen = new Set();
         for (let count = 1; count <= 9; count += 1) {

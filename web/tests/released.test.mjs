@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { test } from "node:test";
 
-import { newContext, open, visit } from "./browser.mjs";
+import { newContext, open, sample, visit } from "./browser.mjs";
 
 const RELEASED = new URL("../../tests/released/", import.meta.url);
 /** Today's words for the same events. */
@@ -17,7 +18,7 @@ const MOVED = Object.entries(JSON.parse(await read("moved.json")));
 /** Returns the words of the place that teaches the same point today. */
 const today = (text) => MOVED.find(([old]) => text.startsWith(old))?.[1] ?? text;
 /** A sample from the prompt has a command as `read x`, where the page shows :read x. */
-const toOneLine = (text) => text.replace(/\s+/g, " ").replace(/`|(?<= ):(?=\w)/g, "");
+const toOneLine = (text) => text.replace(/\s+/g, " ").replaceAll("`", "").replace(/(?<= ):(?=\w)/g, "");
 const run = (person, lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
 
 /** Returns the files of all releases that match, each with what it must show. */
@@ -28,6 +29,8 @@ async function stored(pattern) {
     const both = async (path) => [path, await read(path), JSON.parse(await read(path.replace(/\..*/, ".json")))];
     return Promise.all(paths.map(both));
 }
+
+const BROWSER_SAMPLES = await stored(/browser\/.*\.storage\.json$/);
 
 async function assertShows(person, shows, path) {
     const { servers } = await person.stage();
@@ -54,7 +57,8 @@ async function textOf(person) {
 }
 
 test("links open their step, their cluster and its past", async () => {
-    for (const [path, link, expected] of await stored(/links\/.*\.txt$/)) {
+    const linksByFolder = Map.groupBy(await stored(/links\/.*\.txt$/), ([path]) => dirname(path));
+    for (const [path, link, expected] of linksByFolder.values().flatMap((links) => sample(links))) {
         const person = await open(link.trim());
         if (expected.headline) {
             // The headline of a release was the latest event. Today it stands below the Story.
@@ -96,8 +100,6 @@ async function readPage(person) {
     await person.frame();
     return toOneLine(await person.page.locator("body").innerText());
 }
-
-const BROWSER_SAMPLES = await stored(/browser\/.*\.storage\.json$/);
 
 test("a browser keeps its theme, and its place in a quiz, a level and a lecture", async () => {
     for (const [path, text, expected] of BROWSER_SAMPLES.filter(([, , expected]) => !expected.reload)) {

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, open } from "./browser.mjs";
 
 const resultsOf = ({ page }) => page.locator(".result:visible").allTextContents();
 
-test("the help, the scenes and “More” give the same answers", async () => {
+test("the help, the scenes and “More” give the same answers", SLOW, async () => {
     const person = await open("#seed=42", LAPTOP);
     const { page } = person;
     const lists = [];
@@ -65,7 +65,7 @@ test("a step that is looked up from the course keeps the learner's place", async
     await person.leaves();
 });
 
-test("looking up a word in “More” never switches a setting", async () => {
+test("looking up a word in “More” never switches a setting", SLOW, async () => {
     for (const word of ["quorum", "prevote", "checkq"]) {
         const person = await open("#seed=42", LAPTOP);
         const { page } = person;

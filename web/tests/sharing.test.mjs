@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
-import { DIST, LAPTOP, drop, open, site, visit } from "./browser.mjs";
+import { DIST, LAPTOP, SLOW, drop, open, site, visit } from "./browser.mjs";
 
 async function linkOf(person) {
     await person.page.evaluate(() => navigator.clipboard.writeText(""));
@@ -25,7 +25,7 @@ async function explainsPast(person) {
     return now;
 }
 
-test("“Share” and “Save” take the moment that “Why?” shows", async () => {
+test("“Share” and “Save” take the moment that “Why?” shows", SLOW, async () => {
     const person = await open("#nodes=3&seed=42", LAPTOP);
     await person.runs(1000, "write x=1", 500);
     const shared = await explainsPast(person);
@@ -40,7 +40,7 @@ test("“Share” and “Save” take the moment that “Why?” shows", async (
     await person.leaves();
 });
 
-test("an included lecture or scene is shared by its address", async () => {
+test("an included lecture or scene is shared by its address", SLOW, async () => {
     const person = await open("#seed=1", LAPTOP);
     for (const address of ["#lecture=raft-basics&from=18.1", "#lecture=15-minutes&from=2.1", "#scene=figure-8", "#scene=figure-8&note=3"]) {
         assert.equal(await linkOf(await person.follows(address)), site + address);
@@ -56,7 +56,7 @@ test("a page on a disk says what students can open", async () => {
     await person.leaves();
 });
 
-test("a save with the name of a scene stays beside it, and can be deleted with an undo", async () => {
+test("a save with the name of a scene stays beside it, and can be deleted with an undo", SLOW, async () => {
     const person = await open("#nodes=7&seed=42", LAPTOP);
     await person.runs(1000, "save election");
     await person.follows("#scene=election");
@@ -113,7 +113,7 @@ test("“Hand in” from the past asks first, and the file from the end passes",
     await person.leaves();
 });
 
-test("a student opens the file that she has handed in", async () => {
+test("a student opens the file that she has handed in", SLOW, async () => {
     const person = await solvesTask();
     const { task } = await person.stage();
     const text = await readFile(await handsIn(person), "utf8");

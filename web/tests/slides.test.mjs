@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, drop, open, site, visit } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, drop, open, site, visit } from "./browser.mjs";
 
 const DECK = await readFile(new URL("../../crates/screen/tests/markdown/deck.md", import.meta.url), "utf8");
 const PICTURE = '<svg xmlns="http://www.w3.org/2000/svg" width="40" height="30"><image href="other.png"/></svg>';
@@ -136,7 +136,7 @@ test("the page prints all slides, and stays at its own", async () => {
     await person.leaves();
 });
 
-test("any moment can be saved as PNG", async () => {
+test("any moment can be saved as PNG", SLOW, async () => {
     for (const person of [await open("#scene=figure-8"), await presents(DECK)]) {
         const [download] = await Promise.all([person.page.waitForEvent("download"), person.chooses("Save the picture as PNG")]);
         const png = await readFile(await download.path());
@@ -173,7 +173,7 @@ function measureSlide() {
 }
 
 for (const lecture of ["raft-basics", "raft-in-practice"]) {
-    test(`the last row can read every slide of ${lecture}`, async () => {
+    test(`the last row can read every slide of ${lecture}`, SLOW, async () => {
         const person = await open(`#lecture=${lecture}`, { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce" });
         const problems = [];
         let entriesSeen = 0;
@@ -211,7 +211,7 @@ function measureDiagrams() {
 }
 
 for (const lecture of ["raft-basics", "raft-in-practice"]) {
-    test(`a phone shows each text diagram of ${lecture} whole, and the way to the next slide`, async () => {
+    test(`a phone shows each text diagram of ${lecture} whole, and the way to the next slide`, SLOW, async () => {
         const person = await open(`#lecture=${lecture}`, { ...PHONE, reducedMotion: "reduce" });
         const problems = [];
         let diagramsSeen = 0;
@@ -272,7 +272,7 @@ for (const [name, size] of Object.entries({ laptop: LAPTOP, phone: PHONE })) {
     });
 }
 
-test("a deleted entry stays in the row of its server until it is gone", async () => {
+test("a deleted entry stays in the row of its server until it is gone", SLOW, async () => {
     const logs = "logs 1 3 leader t3 / 1 2 2 / 1 3 / 1 3";
     const person = await presents(`## Repair\n~~~raft\n${logs}\nfigure-2\n~~~\nBefore\n~~~raft\nuntil S2 matches S1\n~~~\nAfter`);
     await person.press("PageDown");
@@ -294,7 +294,7 @@ test("a deleted entry stays in the row of its server until it is gone", async ()
     await person.leaves();
 });
 
-test("“Raft on one page” is printed on the last sheet, and alone", async () => {
+test("“Raft on one page” is printed on the last sheet, and alone", SLOW, async () => {
     const person = await open("#lecture=raft-basics", LAPTOP);
     await person.chooses("Print the slides");
     const paper = await person.page.context().newPage();
@@ -328,7 +328,7 @@ test("a lecturer steers from the menu, and a text reports no earlier violation",
     await person.leaves();
 });
 
-test("a shared question has no Story until it is answered", async () => {
+test("a shared question has no Story until it is answered", SLOW, async () => {
     const teacher = await presents("## A\n~~~raft\nnodes 3\nelect 1\nisolate 1\nwrite S1 x=8\nelect 2\nuntil commit 2 at S3\n~~~\nIs x=8 kept?\n- [ ] Yes\n- [x] No");
     const student = await visit(teacher.page.context(), await linkOf(teacher));
     await student.frame();

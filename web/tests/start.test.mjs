@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 
-import { DIST, network, newContext, open, site } from "./browser.mjs";
+import { DIST, SLOW, network, newContext, open, site } from "./browser.mjs";
 
 /** Opens the page, and holds back the program until `release` is called. */
 async function slowly(address = "") {
@@ -170,7 +170,7 @@ test("after one visit, the page opens if the network is down or silent", async (
     await person.page.context().close();
 });
 
-test("a new version replaces the kept one, but not before it is whole", async () => {
+test("a new version replaces the kept one, but not before it is whole", SLOW, async () => {
     const person = await withCopy();
     const renamed = (html) => html.replace("<title>", "<title>new ");
     try {
@@ -188,7 +188,7 @@ test("a new version replaces the kept one, but not before it is whole", async ()
     await person.page.context().close();
 });
 
-test("if a new version can't start, the kept one opens", async () => {
+test("if a new version can't start, the kept one opens", SLOW, async () => {
     const person = await withCopy();
     const withProgram = (name) => (html) => html.replace(/lab-\w+\.wasm/, name);
     const failures = [

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
-import { DIST, open, visit } from "./browser.mjs";
+import { DIST, SLOW, open, visit } from "./browser.mjs";
 
 test("a leader is elected, stores a value, crashes, and is back after a rewind", async () => {
     const person = await open("#seed=42&view=text");
@@ -70,7 +70,7 @@ test("a wrong link starts a new cluster, and the page says why", async () => {
     await person.leaves();
 });
 
-test("saves stay in the browser, and go to files and back", async () => {
+test("saves stay in the browser, and go to files and back", SLOW, async () => {
     const person = await open("#seed=7&view=text");
     await person.sees(/S\d leads/);
     await person.press("Space");
@@ -96,7 +96,7 @@ test("saves stay in the browser, and go to files and back", async () => {
     await person.leaves();
 });
 
-test("a save can have the name `file`, and the menu still offers the files of the computer", async () => {
+test("a save can have the name `file`, and the menu still offers the files of the computer", SLOW, async () => {
     const person = await open("#seed=7&view=text");
     await person.command("save file");
     await person.sees("Saved");

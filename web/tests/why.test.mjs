@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { LAPTOP, PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, SLOW, open } from "./browser.mjs";
 
 const stepsOf = ({ page }) => page.locator(".story .chain li > button span").allTextContents();
 const wordsOf = ({ page }) => page.locator(".board text").allTextContents();
@@ -26,7 +26,7 @@ test("the tour of the README works key for key", async () => {
     await person.leaves();
 });
 
-test("the picture follows a clicked step, and the run stays", async () => {
+test("the picture follows a clicked step, and the run stays", SLOW, async () => {
     for (const device of [LAPTOP, PHONE]) {
         const person = await open("#seed=42", { ...device, reducedMotion: "reduce" });
         await person.runs(1000, "isolate 5", "propose 5 x=2", 1000, "heal", 1000);

@@ -24,7 +24,7 @@ runs:
     - shell: bash
       run: |
         cargo test --locked --features serve --no-fail-fast
-        # `golab` is supported only on Linux, where .ci/run tests it.
+        # `golab` is supported only on Linux, where ./check tests it.
         tools/slow-tests crates examples src tests |
           xargs cargo test --locked --features serve --no-fail-fast --tests -- --ignored --skip=golab --skip=go_lab
       env:
