@@ -187,6 +187,7 @@ fn a_client_that_closes_its_sending_half_gets_an_answer_that_no_proxy_may_reuse(
         ),
         ("GET /kv/x HTTP/1.1\r\n\r\n", "200"),
         ("GET /kv?prefix=x HTTP/1.1\r\n\r\n", "200"),
+        ("GET /kv?prefix=%FF HTTP/1.1\r\n\r\n", "400"),
         // The client may be gone, so its place is freed at once.
         ("GET /kv/y?after=0&wait=300 HTTP/1.1\r\n\r\n", "304"),
     ] {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{Query, State};
+use axum::extract::{Query, RawQuery, State};
 use axum::http::header::{ALLOW, CONTENT_LENGTH, CONTENT_TYPE, ETAG};
 use axum::http::{HeaderMap, Method, StatusCode, request};
 use axum::response::{IntoResponse, Response};
@@ -163,8 +163,14 @@ pub(super) struct ListOptions {
 /// Handles `GET /kv`: returns one page of keys.
 pub(super) async fn handle_list_keys(
     State(state): State<Arc<HandlerState>>,
+    RawQuery(raw_options): RawQuery,
     options: Result<Query<ListOptions>, QueryRejection>,
 ) -> Result<Response, RequestError> {
+    // `Query` replaces invalid bytes, so `%FF` would find the keys that begin with `U+FFFD`.
+    percent_encoding::percent_decode_str(&raw_options.unwrap_or_default())
+        .decode_utf8()
+        .map_err(|_| RequestError::bad_request("`prefix` and `start` must be UTF-8"))?;
+
     let Query(ListOptions {
         prefix,
         start,
