@@ -393,7 +393,8 @@ fn changed_files_give_the_same_run_in_each_data_folder() {
         |bytes| bytes[105] ^= 1,
         |bytes| bytes.fill(0),
     ];
-    let hashes = [Desk::with_temporary_files(), Desk::with_temporary_files()].map(|mut desk| {
+    let hashes = [(); 2].map(|()| {
+        let mut desk = Desk::with_temporary_files();
         desk.screen.does("crash 1");
         let backup = fs::read(desk.log_path()).unwrap();
         for edit in edits {

@@ -98,7 +98,7 @@ fn a_server_keeps_an_unusual_token_only_if_it_has_run_with_it() {
         file.write_all("0123456789abcdefü".as_bytes()).unwrap();
         file.set_modified(modified).unwrap();
     };
-    let now = std::time::SystemTime::now();
+    let now = fs::metadata(&secret).unwrap().modified().unwrap();
 
     write_token(Path::new(&secret), now + PATIENCE);
     assert_eq!(serve("").code, 2);

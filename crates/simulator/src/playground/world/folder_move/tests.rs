@@ -170,7 +170,7 @@ fn a_folder_opens_if_its_creation_ends_at_any_step() {
         let folder = tempfile::tempdir().unwrap();
         let path = Some(folder.path().to_owned());
         fail_after(count, || {
-            drop(Cluster::restore(saved.clone(), HostKind::Inline, path))
+            drop(Cluster::restore(saved.clone(), HostKind::Inline, path));
         });
         assert!(allowed_states.contains(&describe_folder(&folder)), "{count}");
     }

@@ -98,7 +98,7 @@ impl FootnoteIndex {
             match event {
                 Event::Start(Tag::CodeBlock(_)) => skipped_end = skipped_end.max(range.end),
                 Event::Start(Tag::BlockQuote(_)) if hides_quotations => {
-                    skipped_end = skipped_end.max(range.end)
+                    skipped_end = skipped_end.max(range.end);
                 }
                 Event::Start(Tag::FootnoteDefinition(label)) => {
                     let footnote = Footnote {
