@@ -1,5 +1,7 @@
 //! Saves the user's work when the program exits, and says how to continue.
 
+use std::path::Path;
+
 use raft_play_files::save::folders::{LAST, SPARE};
 use raft_play_syntax::shell::quote_for_shell;
 
@@ -21,8 +23,8 @@ impl Navigator {
         let farewell = self.save_before_exit(cx)?;
 
         let search_origin = self.describe_return_to_search_origin(cx);
-        if let Some(command) = self.format_data_folder_command(cx)
-            && !self.continues_in_data_folder()
+        if let Some(command) = format_data_folder_command(self.data_folder.as_deref(), cx)
+            && !continues_in_data_folder(self.is_in_data_folder, &self.activity)
             && search_origin.as_ref() != Some(&command)
         {
             lines.push(format!("To open your data folder: {command}"));
@@ -76,8 +78,8 @@ impl Navigator {
         let load_command = format!("{program} --load {save_name}");
 
         // The data folder lacks the shown moment if the user has gone back in time.
-        let is_work_in_data_folder =
-            self.continues_in_data_folder() && cx.session.is_mirrored_to_data_folder();
+        let is_work_in_data_folder = continues_in_data_folder(self.is_in_data_folder, &self.activity)
+            && cx.session.is_mirrored_to_data_folder();
         match resume_hint {
             Some(hint) if has_work && !is_work_in_data_folder => {
                 format!("Your own actions: {load_command}\n{hint}")
@@ -97,27 +99,16 @@ impl Navigator {
             .unwrap_or_else(|| cx.files.farewell_message())
     }
 
-    /// Returns the command that opens the user's data folder, e.g. `raft-play --data-dir d`.
-    pub(super) fn format_data_folder_command<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
-        let path = self.data_folder.as_ref()?.to_string_lossy();
-        // Otherwise the path would be taken for an option.
-        let prefix = if path.starts_with('-') { "./" } else { "" };
-        let argument = quote_for_shell(&format!("{prefix}{path}"));
-        Some(format!("{} --data-dir {argument}", cx.machine_vtable().program))
-    }
-
-    /// True if the shown cluster continues from the data folder. The folder stores no task or lecture.
-    fn continues_in_data_folder(&self) -> bool {
-        self.is_in_data_folder && matches!(self.activity, UserActivity::Free(_))
-    }
-
     /// Says how to resume the data folder, the lecture, the course or the quiz, e.g.
     /// `To continue: raft-play learn`.
     ///
     /// Returns `None` for other activities, and for a lecture that is still at its first slide.
     fn format_resume_hint<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
-        if self.continues_in_data_folder() {
-            return Some(format!("To continue: {}", self.format_data_folder_command(cx)?));
+        if continues_in_data_folder(self.is_in_data_folder, &self.activity) {
+            return Some(format!(
+                "To continue: {}",
+                format_data_folder_command(self.data_folder.as_deref(), cx)?
+            ));
         }
 
         if let Some(lecture) = self.activity.ongoing_lecture() {
@@ -143,4 +134,21 @@ impl Navigator {
 fn format_unchanged_farewell<W: Playable>(cx: &Workspace<W>) -> String {
     let program = cx.machine_vtable().program;
     format!("You changed nothing in this cluster. To continue your earlier work: {program} --load last")
+}
+
+/// Returns the command that opens the user's data folder, e.g. `raft-play --data-dir d`.
+pub(super) fn format_data_folder_command<W: Playable>(
+    folder: Option<&Path>,
+    cx: &Workspace<W>,
+) -> Option<String> {
+    let path = folder?.to_string_lossy();
+    // Otherwise the path would be taken for an option.
+    let prefix = if path.starts_with('-') { "./" } else { "" };
+    let argument = quote_for_shell(&format!("{prefix}{path}"));
+    Some(format!("{} --data-dir {argument}", cx.machine_vtable().program))
+}
+
+/// True if the shown cluster continues from the data folder. The folder stores no task or lecture.
+fn continues_in_data_folder(is_in_data_folder: bool, activity: &UserActivity) -> bool {
+    is_in_data_folder && matches!(activity, UserActivity::Free(_))
 }

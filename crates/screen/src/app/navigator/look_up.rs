@@ -130,7 +130,7 @@ impl Navigator {
 
         let origin = self.undo_screens.last()?.search_origin();
         if origin.is_in_data_folder {
-            return self.format_data_folder_command(cx);
+            return super::farewell::format_data_folder_command(self.data_folder.as_deref(), cx);
         }
         if let Some(lecture) = origin.activity.ongoing_lecture() {
             return Some(lecture.format_resume_command());
