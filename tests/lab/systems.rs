@@ -54,7 +54,7 @@ fn lab_replaces_only_its_own_script_of_a_failure() {
         ended(isolated_program().args(arguments), folder.path()).1
     };
 
-    assert!(run_lab(".").contains("stage-1.ron"));
+    assert!(run_lab(".").contains("stage-1_2.ron"));
     assert_eq!(
         std::fs::read_to_string(folder.path().join("stage-1.ron")).unwrap(),
         script

@@ -205,7 +205,7 @@ fn fuzz_names_a_field_that_the_snapshot_lacks_and_opens_it_on_the_screen() {
 #[test]
 fn fuzz_names_a_cache_that_would_block_snapshots() {
     let folder = tempfile::tempdir().unwrap();
-    let ran = desk(&folder, "forgotten", "fuzz --threads 1 --seeds 1..1");
+    let ran = desk(&folder, "forgotten", "fuzz --threads 1 --seeds 1..20");
     assert_eq!(ran.code, 1, "{}", ran.error);
     assert!(
         ran.out.contains("field `forgotten`") && ran.out.contains("`Cache`"),
