@@ -74,6 +74,24 @@ fn footnote_is_shown_only_if_shown_text_cites_it() {
 }
 
 #[test]
+fn hiding_comment_covers_its_slide_whatever_separates_the_slides() {
+    let mark = "<!-- .slide: data-visibility=\"hidden\" -->";
+    let separated = |slide: &str| {
+        format!(
+            "---\nseparator: <!--s-->\n---\n\n# Q\n\npublic1\n\nNote: secret\n\n<!--s-->\n\n{slide}\n\n\
+             <!--s-->\n\n# B\n\npublic3\n"
+        )
+    };
+    assert_private([
+        separated(&format!("{mark}\n\n# A\n\nsecret")),
+        separated(&format!("# A\n\nsecret\n\n{mark}")),
+        format!("{mark}\n\n# A\n\nsecret\n\n# B\n\npublic\n"),
+        format!("# Q\n\nsecret\n\n+++\n\n{mark}\n# A\n\nsecret\n\n# B\n\npublic\n"),
+        format!("# A\n\n{mark}\n\nsecret\n\n# B\n\npublic\n"),
+    ]);
+}
+
+#[test]
 fn template_and_self_closed_div_hide_their_text() {
     assert_private(
         [
@@ -461,11 +479,23 @@ fn stylesheet_can_be_in_settings_or_in_a_file() {
         ("A\n\n```{css, echo=FALSE}\n.a { visibility: hidden }\n```\n", 4),
         ("---\nformat:\n  revealjs:\n    css: a.css\n---\nA\n", 4),
         ("A\n\n<link rel=\"stylesheet\" href=\"a.css\">\n", 3),
+        ("---\ncss: parts/b.css\n---\nA\n", 2),
+        ("---\ninclude-in-header: head.html\n---\nA\n", 2),
+        ("A\n\n<style>@import url(a.css);</style>\n", 3),
+        ("---\ntheme: seriph\n---\nA\n", 1),
     ] {
         let folder = folder_with(&[
             ("deck.md", deck),
             ("a.css", "@media print { .a { display: none } }"),
+            ("head.html", "<style>.a { display: none }</style>"),
+            ("style.css", "@import './a.css';"),
         ]);
+        fs::create_dir(folder.path().join("parts")).unwrap();
+        fs::write(
+            folder.path().join("parts/b.css"),
+            "@import 'b.css'; @import '../a.css';",
+        )
+        .unwrap();
         let (ran, code) = read_and_share(folder.path(), &["deck.md"]);
         assert!(
             code.is_none() && ran.error.contains(&format!("line {line}")),

@@ -135,7 +135,7 @@ pub(super) struct ParsedMarkdown {
 pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMarkdown {
     let deck = SlideDeck::parse(text);
     let mut pictures = PictureCache::new(read_file);
-    let stylesheet_remarks = css::find_hiding_stylesheets(deck.front_matter, &deck.body, read_file);
+    let stylesheet_remarks = css::find_hiding_stylesheets(&deck, read_file);
     let mut output = ParsedMarkdown {
         is_deck: deck.has_slides,
         title: deck.title.as_deref().map(sanitize_line),

@@ -4,12 +4,13 @@
 //! hides, so a lecture with such a stylesheet can't be shared or exported.
 
 use std::collections::BTreeSet;
+use std::path::{Component, Path};
 
 use pulldown_cmark::{CodeBlockKind, Event, Tag};
 
 use super::attributes::has_hiding_class;
+use super::deck::SlideDeck;
 use super::html::{HtmlTag, extract_comment_text, find_markup, is_in_word_list};
-use super::source::MarkdownSource;
 use super::yaml::parse_settings;
 use crate::save::scalar::brief;
 use crate::teaching::slides::picture::{ReadFileFn, parse_path_within_folder};
@@ -19,6 +20,10 @@ use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 const OFFSCREEN_DISTANCE: f64 = 999.0;
 /// Text with a lower opacity can't be read.
 const READABLE_OPACITY: f64 = 0.1;
+/// The files that Slidev loads without a link.
+const SLIDEV_STYLESHEETS: [&str; 3] = ["style.css", "styles.css", "styles/index.css"];
+/// The files that can have CSS. Quarto and Pandoc also include HTML in a deck's header.
+const STYLE_EXTENSIONS: &str = "css htm html less scss";
 
 /// A declaration that hides something.
 struct HidingRule {
@@ -33,16 +38,18 @@ pub(super) fn has_hiding_style(css: &str) -> bool {
     find_hiding_rule(css, false).is_some()
 }
 
-/// Returns a remark on each stylesheet that hides something, in the order of their lines. `source` is
-/// the text below `front_matter`. `read_file` loads the stylesheets that the lecture links to.
-pub(super) fn find_hiding_stylesheets(
-    front_matter: &str,
-    source: &MarkdownSource<'_>,
-    read_file: ReadFileFn<'_>,
-) -> Vec<AuthorFinding> {
+/// Returns a remark on each stylesheet that hides something, in the order of their lines. `read_file` loads the
+/// stylesheets that the lecture links to.
+pub(super) fn find_hiding_stylesheets(deck: &SlideDeck<'_>, read_file: ReadFileFn<'_>) -> Vec<AuthorFinding> {
+    let front_matter = deck.front_matter;
+    let source = &deck.body;
+
     // Each stylesheet and each link has the number of its first line.
     let mut stylesheets = Vec::new();
     let mut links = Vec::new();
+    if deck.is_for_slidev {
+        links.extend(SLIDEV_STYLESHEETS.map(|url| (1, url.to_owned())));
+    }
     for setting in parse_settings(front_matter) {
         links.extend(
             setting
@@ -88,6 +95,7 @@ pub(super) fn find_hiding_stylesheets(
         findings.push(rule.to_remark(1 + rule.line_index, ""));
     }
     for (first_line, css) in stylesheets {
+        links.extend(list_imports(css, Path::new("")).map(|url| (first_line, url)));
         if let Some(rule) = find_hiding_rule(css, true) {
             let place = format!(" in line {}", first_line + rule.line_index);
             findings.push(rule.to_remark(first_line, &place));
@@ -95,21 +103,46 @@ pub(super) fn find_hiding_stylesheets(
     }
 
     let mut read_paths = BTreeSet::new();
-    for (line, url) in links {
+    while let Some((line, url)) = links.pop() {
         if let Some(path) = parse_path_within_folder(&url)
-            && path
-                .extension()
-                .is_some_and(|extension| extension == "css" || extension == "scss")
+            && let Some(extension) = path.extension().and_then(|extension| extension.to_str())
+            && is_in_word_list(extension, STYLE_EXTENSIONS)
             && read_paths.insert(path.clone())
             && let Ok(bytes) = read_file(&path)
-            && let Some(rule) = find_hiding_rule(&String::from_utf8_lossy(&bytes), true)
         {
-            let place = format!(" in line {} of {}", 1 + rule.line_index, brief(&url));
-            findings.push(rule.to_remark(line, &place));
+            let css = String::from_utf8_lossy(&bytes);
+            if let Some(rule) = find_hiding_rule(&css, true) {
+                let place = format!(" in line {} of {}", 1 + rule.line_index, brief(&url));
+                findings.push(rule.to_remark(line, &place));
+            }
+            let folder = path.parent().unwrap_or(Path::new(""));
+            links.extend(list_imports(&css, folder).map(|url| (line, url)));
         }
     }
     findings.sort_by_key(|finding| finding.line);
     findings
+}
+
+/// Returns the files that a stylesheet in `folder` imports, such as `styles/a.css` for `@import url("a.css");`.
+fn list_imports<'a>(css: &'a str, folder: &'a Path) -> impl Iterator<Item = String> + 'a {
+    css.split("@import").skip(1).filter_map(move |rest| {
+        let rest = rest.trim_start().trim_start_matches("url(");
+        let url = rest
+            .trim_start_matches(['"', '\''])
+            .split(['"', '\'', ')', ';'])
+            .next()?;
+
+        // Only a path without `..` may be read.
+        let mut path = folder.to_owned();
+        for component in Path::new(url).components() {
+            match component {
+                Component::CurDir => {}
+                Component::ParentDir if path.file_name().is_some() => _ = path.pop(),
+                _ => path.push(component),
+            }
+        }
+        path.into_os_string().into_string().ok()
+    })
 }
 
 impl HidingRule {

@@ -58,6 +58,8 @@ pub(super) struct SlideDeck<'a> {
     pub(super) is_for_reveal: bool,
     /// True if the front matter or a `layout` setting suggests Slidev.
     pub(super) may_be_slidev: bool,
+    /// True if its theme or a `layout` setting leaves no doubt about that.
+    pub(super) is_for_slidev: bool,
     /// True if the file is for Slidev, Pandoc or Quarto. These tools show lines with `Note:` or `>`.
     pub(super) tool_shows_note_lines: bool,
     pub(super) note_divs: SpeakerNoteDivs,
@@ -180,6 +182,7 @@ impl<'a> SlideDeck<'a> {
             blockquote_role,
             is_for_reveal: markers.has_reveal_attributes || front_matter.text.contains("revealOptions:"),
             may_be_slidev: false,
+            is_for_slidev: false,
             tool_shows_note_lines: false,
             note_divs,
             title: front_matter.shown_value("title").map(str::to_owned),
@@ -251,11 +254,11 @@ impl<'a> SlideDeck<'a> {
             .any(|section| section.text.lines().any(|line| line.starts_with("layout:")));
         self.may_be_slidev = has_layout_setting || front_matter.is_for_slides() || theme.is_some();
 
-        let is_for_slidev = has_layout_setting || theme == Some("seriph");
+        self.is_for_slidev = has_layout_setting || theme == Some("seriph");
         let has_format_setting = front_matter.text.lines().any(|line| line.starts_with("format:"));
         let is_for_pandoc =
             self.note_divs.has_any_div || (has_format_setting && front_matter.is_for_slides());
-        self.tool_shows_note_lines = is_for_slidev || is_for_pandoc;
+        self.tool_shows_note_lines = self.is_for_slidev || is_for_pandoc;
     }
 
     /// Adds the remarks to the findings, except those on lines with speaker notes, settings or hidden

@@ -24,9 +24,9 @@ use std::ops::Range;
 use pulldown_cmark::{Event, HeadingLevel, Tag};
 
 pub(super) use self::footnotes::hide_uncited_footnotes;
+use self::slides::is_slide_end_comment;
 pub(super) use self::slides::{
     InheritedHiding, SLIDE_END_COMMAND, evaluate_class_comment, find_slidev_hiding_setting,
-    is_slide_end_comment,
 };
 use super::MarkdownEvent;
 use super::conditions::{DOUBT_REMARK, DeckConditions, Visibility};
@@ -67,6 +67,8 @@ pub(super) struct HiddenText {
     pub(super) pieces: Vec<(Range<usize>, HiddenKind)>,
     /// Remarks for the author, each with its byte offset.
     pub(super) remarks: Vec<(usize, String)>,
+    /// The comments that end a slide only in the author's tool, and so limit what a mark hides.
+    pub(super) slide_ends: Vec<Range<usize>>,
 }
 
 /// The settings of a lecture that decide how much a mark hides.
@@ -85,6 +87,8 @@ pub(super) struct HidingRules {
     pub(super) has_note_lines: bool,
     /// The other beginnings of such lines, which the author has chosen.
     pub(super) custom_note_prefixes: Vec<String>,
+    /// The texts between slides that the author has chosen for reveal.js, such as `<!--s-->`.
+    custom_separators: Vec<String>,
     pub(super) conditions: DeckConditions,
 }
 
@@ -110,7 +114,7 @@ struct SpanFinder<'a> {
     /// For each byte, true if it is in code, a formula, a tag or a comment. A mark has no effect there.
     is_literal: Vec<bool>,
     headings: Vec<(usize, Range<usize>)>,
-    /// The comments that end a slide in presenterm, but not here, such as `<!-- cmd:end_slide -->`.
+    /// The comments that end a slide in the author's tool, but not here, such as `<!-- cmd:end_slide -->`.
     slide_ends: Vec<Range<usize>>,
     spans: Vec<HiddenSpan>,
 }
@@ -123,6 +127,11 @@ impl HidingRules {
 
         let pattern = conditions.find_text("notesSeparator").unwrap_or_default();
         let custom_note_prefixes = slides::extract_literal_texts(pattern);
+        let custom_separators = ["separator", "verticalSeparator"]
+            .into_iter()
+            .filter_map(|key| conditions.find_text(key))
+            .flat_map(slides::extract_literal_texts)
+            .collect();
         let is_for_reveal = has_reveal_attributes || conditions.has_reveal_setting();
         Self {
             is_deck: false,
@@ -134,6 +143,7 @@ impl HidingRules {
                 || front_matter.is_for_slides()
                 || conditions.has_slide_format(),
             custom_note_prefixes,
+            custom_separators,
             conditions,
         }
     }
@@ -236,6 +246,7 @@ impl HiddenText {
             self.kind_at(offset).is_some() || divs.is_line_hidden(source.line_number_at(offset))
         });
         self.add_spans(finder.spans);
+        self.slide_ends = finder.slide_ends;
     }
 
     /// Adds hidden elements. Of two that overlap, the earlier or else the longer one decides.
@@ -330,8 +341,11 @@ impl<'a> SpanFinder<'a> {
         }
 
         let mut slide_ends = markup.clone();
-        slide_ends
-            .retain(|range| extract_comment_text(&text[range.clone()]).is_some_and(is_slide_end_comment));
+        slide_ends.retain(|range| {
+            let html = &text[range.clone()];
+            let is_custom = rules.custom_separators.iter().any(|separator| separator == html);
+            extract_comment_text(html).is_some_and(|comment| is_custom || is_slide_end_comment(comment))
+        });
 
         Self {
             text,

@@ -15,9 +15,7 @@ use raft_simulator::playground::Command;
 use super::conditions::DeckConditions;
 use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
 use super::divs::{NoteDivLineRole, is_opening_fence};
-use super::hidden::{
-    AS_WRITTEN, HiddenKind, SLIDE_END_COMMAND, evaluate_class_comment, is_slide_end_comment,
-};
+use super::hidden::{AS_WRITTEN, HiddenKind, SLIDE_END_COMMAND, evaluate_class_comment};
 use super::html::{
     HtmlTag, extract_comment_text, find_closed_tags, find_markup, has_reveal_attributes, is_tool_directive,
 };
@@ -201,6 +199,10 @@ impl<'a> Redaction<'a> {
             }
         }
 
+        for range in &section.hidden_text.slide_ends {
+            self.replace(range.clone(), format!("<!-- {MASK}{SLIDE_END_COMMAND} -->"));
+        }
+
         let mut offset = 0;
         for (line, line_number) in self.text.split_inclusive('\n').zip(section.first_line..) {
             let role = deck.note_divs.role_of_line(line_number);
@@ -358,8 +360,6 @@ fn mask_comment(html: &str, comment: &str) -> String {
         "<!-- .element: -->".to_owned()
     } else if let Some(is_hiding) = evaluate_class_comment(comment) {
         format!("<!-- class: {} -->", if is_hiding { "hidden" } else { MASK })
-    } else if is_slide_end_comment(comment) {
-        format!("<!-- {MASK}{SLIDE_END_COMMAND} -->")
     } else if is_tool_directive(comment) {
         "<!-- -->".to_owned()
     } else {

@@ -172,10 +172,42 @@ impl SpanFinder<'_> {
             };
 
             if visibility.hides() {
-                self.conceal_slide(self.slide_around(range.start), (range, spelling), visibility);
+                self.conceal_slide_of_comment(range, spelling, visibility);
             }
         }
         has_setting
+    }
+
+    /// Conceals the slide that the hiding `comment` is on. If only headings separate the slides, a comment directly
+    /// above one can also mean the slide below it.
+    fn conceal_slide_of_comment(
+        &mut self,
+        comment: Range<usize>,
+        spelling: &'static str,
+        visibility: Visibility,
+    ) {
+        const REMARK: &str = "This comment can mean the slide above it or the one below it, so both are hidden. \
+            Put it directly below the heading of its slide";
+
+        let slide = self.slide_around(comment.start);
+        let is_blank = |range| {
+            self.text
+                .get(range)
+                .is_some_and(|text: &str| text.trim().is_empty())
+        };
+        let is_above_heading = !self.rules.is_deck
+            && self.slide_ends.is_empty()
+            && slide.end < self.text.len()
+            && is_blank(comment.end..slide.end);
+
+        if is_above_heading {
+            let mut span = HiddenSpan::concealed(self.slide_around(slide.end), Vec::new());
+            if !is_blank(slide.start..comment.start) {
+                span.remark = Some((comment.start, REMARK.to_owned()));
+            }
+            self.spans.push(span);
+        }
+        self.conceal_slide(slide, (comment, spelling), visibility);
     }
 
     /// Finds the slides that Marp's `class` hides. `is_hiding` has the effect of the latest class.
@@ -284,7 +316,7 @@ pub(in crate::teaching::slides::markdown) fn evaluate_class_comment(comment: &st
 }
 
 /// True for the text of a comment such as `cmd:end_slide`, which has a `command_prefix` of presenterm.
-pub(in crate::teaching::slides::markdown) fn is_slide_end_comment(comment: &str) -> bool {
+pub(super) fn is_slide_end_comment(comment: &str) -> bool {
     let prefix = comment
         .strip_suffix(SLIDE_END_COMMAND)
         .unwrap_or_default()
