@@ -378,7 +378,8 @@ pub enum DataDirError {
     },
     /// A node's folder contains files that another cluster has written.
     #[error(
-        "{path} has files of another cluster. Put the server's own files back, or choose an empty or a new folder",
+        "{path} and the cluster.ron beside it come from different clusters. Put the right files back, or choose an \
+         empty or a new folder",
         path = path.display()
     )]
     OtherCluster {
