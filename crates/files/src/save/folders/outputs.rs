@@ -25,7 +25,7 @@ const COPY_NAME_MAX: usize = 56;
 /// An output that was written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrittenOutput {
-    /// Where it is.
+    /// The path of the file.
     pub path: PathBuf,
     /// The copies of the files that it has replaced. The user must be told about each.
     pub kept_copies: Vec<KeptCopy>,

@@ -63,7 +63,7 @@ impl FactRecorder for AllPlaceholders {
 /// positions and the keys of maps, so the items of a collection usually have one kind for each variant.
 struct UnknownFieldSearch<'a, 'v, V> {
     text: &'a str,
-    /// What was decoded from `text`.
+    /// The result of decoding `text`.
     value: &'v V,
     probed_bytes: usize,
     /// The result of the latest probe of each kind of field.

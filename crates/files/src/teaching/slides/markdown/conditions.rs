@@ -110,7 +110,7 @@ pub(super) fn find_hiding_class(settings: &[Setting], key: &str) -> Option<Hidin
     })
 }
 
-/// What the front matter says about the conditions in a lecture.
+/// The settings of the front matter that decide a lecture's conditions.
 #[derive(Default)]
 pub(super) struct DeckConditions {
     /// The formats that the author renders, or only those with slides if there are any. An unknown

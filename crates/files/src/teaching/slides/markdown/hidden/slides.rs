@@ -18,7 +18,7 @@ pub(in crate::teaching::slides::markdown) const SLIDE_END_COMMAND: &str = "end_s
 /// The most prefixes that a custom pattern for speaker notes can have. Each line is compared with all.
 const CUSTOM_PREFIXES_MAX: usize = 32;
 
-/// What hides a section because of the text above it.
+/// The marks in earlier sections that also hide this one.
 #[derive(Default)]
 pub(in crate::teaching::slides::markdown) struct InheritedHiding {
     /// True from a hiding setting up to the end of its slide, which can have several sections.
