@@ -63,7 +63,7 @@ pub struct Task {
     pub start: Save,
     /// The start in the former reading, if it has typed logs. Solutions of 0.1.10 begin there.
     pub former_start: Option<Box<Save>>,
-    /// What the task meant up to 0.2.0, if its start has names such as `S0`. Solutions and codes of
+    /// The reading of 0.2.0 and earlier, if its start has names such as `S0`. Solutions and codes of
     /// those releases keep that meaning.
     former_numbering: Option<Box<ResolvedTaskNames>>,
     /// Permitted kinds of commands.

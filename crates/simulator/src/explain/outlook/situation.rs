@@ -37,7 +37,7 @@ pub enum LeadershipSituation<'a> {
     Unobserved(UnobservedLeader),
 }
 
-/// What an observer knows about a leader among the real servers that it can't reach.
+/// An observer's knowledge of a leader among the real servers that it can't reach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnobservedLeader {
     /// A follower names the leader.

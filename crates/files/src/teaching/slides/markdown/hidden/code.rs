@@ -73,7 +73,7 @@ pub(super) fn apply_knitr_defaults(body: &str, conditions: &mut DeckConditions) 
 
 /// Evaluates a fenced block. `info` is the text after its opening fence, e.g. `{r echo=FALSE}`.
 fn evaluate_block(info: &str, code: &str, conditions: &DeckConditions) -> Visibility {
-    // The source of a diagram stands in for its picture.
+    // The source of a diagram is shown instead of its picture.
     const DIAGRAM_ENGINES: &str = "dot mermaid";
 
     let braces = info

@@ -324,7 +324,7 @@ pub(super) fn is_slide_end_comment(comment: &str) -> bool {
     !prefix.is_empty() && !prefix.contains(char::is_whitespace)
 }
 
-/// Returns the texts in a regular expression that stand for themselves, e.g. `Say` and `??` for
+/// Returns the literal texts in a regular expression, e.g. `Say` and `??` for
 /// `^\s*(Say|\?\?):`. A line that begins with one of them may match.
 pub(super) fn extract_literal_texts(pattern: &str) -> Vec<String> {
     let mut texts = vec![String::new()];
