@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::ops::Range;
 use std::path::Path;
 
 use raft_simulator::fuzz::Random;
@@ -112,7 +111,7 @@ fn sentences(rows: &Value) -> String {
 /// Returns the last word about each write, as a reader finds it.
 fn fates(text: &str) -> BTreeMap<u32, String> {
     let row = regex::Regex::new(
-        r"(k\d+=1(?:(?:,| and| …) k\d+=1)*)(?: at S\d+:| is| are| gets?)? (pending|committed|will be lost|lost|refused|no answer)",
+        r"(k\d+=1(?:(?:,| and| …) k\d+=1)*)(?:(?: at S\d+:| is| are| gets?)? (pending|committed|will be lost|can't be|can no longer|lost|refused|no answer)| at S)",
     );
     let mut fates: BTreeMap<u32, String> = BTreeMap::new();
     for found in row.unwrap().captures_iter(text) {
@@ -125,12 +124,19 @@ fn fates(text: &str) -> BTreeMap<u32, String> {
             let between = fates.range(writes[0]..writes[1]).filter(is_open);
             writes.extend(between.map(|(write, _)| *write));
         }
-        fates.extend(writes.into_iter().map(|write| (write, found[2].to_owned())));
+
+        // A closed row does not speak of the present.
+        let fate = match found.get(2).map(|fate| fate.as_str()) {
+            None => "pending",
+            Some("can't be" | "can no longer") => "will be lost",
+            Some(fate) => fate,
+        };
+        fates.extend(writes.into_iter().map(|write| (write, fate.to_owned())));
     }
     fates
 }
 
-fn assert_views_agree(seeds: Range<u64>) {
+fn assert_views_agree(seeds: impl Iterator<Item = u64>) {
     for seed in seeds {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name).display().to_string();
@@ -189,7 +195,7 @@ fn assert_views_agree(seeds: Range<u64>) {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn all_views_give_each_write_the_same_outcome() {
-    assert_views_agree(0..8);
+    assert_views_agree((0..8).chain([14]));
 }
 
 #[test]
