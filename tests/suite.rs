@@ -48,6 +48,8 @@ mod cli {
     mod grade_several_tasks;
     mod gradebook;
     #[cfg(feature = "tui")]
+    mod harms;
+    #[cfg(feature = "tui")]
     mod hints;
     #[cfg(feature = "tui")]
     mod implied_votes;

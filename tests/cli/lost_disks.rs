@@ -20,13 +20,13 @@ fn type_lines(folder: &Path, nodes: u64, lines: &str) -> Ran {
     piped(folder, &arguments, lines.replace("; ", "\n"))
 }
 
-fn output_of(nodes: u64, lines: &str) -> String {
+pub(super) fn output_of(nodes: u64, lines: &str) -> String {
     let ran = type_lines(tempfile::tempdir().unwrap().path(), nodes, lines);
     ran.out + &ran.error
 }
 
 #[track_caller]
-fn assert_contains(text: &str, parts: &[&str]) {
+pub(super) fn assert_contains(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "no `{part}` in\n{text}");
     }

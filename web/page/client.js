@@ -13,12 +13,15 @@ import { LINE, shortened, verdictLetters, widthOf } from "sheet";
  * @param {Request} request
  * @param {Stage["shown"]} shown
  */
-export function answerOf({ state, outcome }, shown) {
+export function answerOf({ state, outcome, tone }, shown) {
     if (!shown.values) {
         return { text: "?", fill: "var(--dim)" };
     }
-    if (state === "answered") {
+    if (state === "answered" && tone === "good") {
         return { text: `${outcome} ✓`, fill: "var(--good)" };
+    }
+    if (state === "answered" && tone === "plain") {
+        return { text: outcome, fill: "var(--ink)" };
     }
     return state === "waiting" ? { text: `${outcome} …`, fill: "var(--dim)" } : { text: outcome, fill: "var(--bad)" };
 }

@@ -28,8 +28,8 @@ const nameOf = ({ kind, entries }) => (kind === "appendEntries" && !entries ? "H
 function fieldsOf(server, hidesCommits) {
     const { currentTerm, votedFor, commitIndex, lastApplied, lastIndex, onDisk, values } = server;
     const fields = [
-        ["currentTerm", currentTerm],
-        ["votedFor", votedFor ? serverName(votedFor) : "none"],
+        ["currentTerm", server.isUnreadable ? "unknown" : currentTerm],
+        ["votedFor", votedFor ? serverName(votedFor) : server.isUnreadable ? "unknown" : "none"],
         ["commitIndex", hidesCommits ? "?" : commitIndex],
         ["lastApplied", hidesCommits ? "?" : lastApplied],
     ];

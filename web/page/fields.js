@@ -13,11 +13,9 @@ export function drawFields(element, { servers, shown }) {
     const leaders = servers.filter(({ role }) => role === "leader");
     const leader = leaders.sort((one, other) => other.currentTerm - one.currentTerm).at(0);
     const heads = ["server", "currentTerm", "votedFor", "last index", "commitIndex", "lastApplied", "nextIndex", "matchIndex"];
-    const rows = servers.map(({ id, role, currentTerm, votedFor, lastIndex, commitIndex, lastApplied }) => [
+    const rows = servers.map(({ id, role, isUnreadable, currentTerm, votedFor, lastIndex, commitIndex, lastApplied }) => [
         serverName(id),
-        currentTerm,
-        votedFor ? serverName(votedFor) : "null",
-        lastIndex,
+        ...(isUnreadable ? ["?", "?", "?"] : [currentTerm, votedFor ? serverName(votedFor) : "null", lastIndex]),
         // A crash loses the volatile state. A question hides it.
         ...[commitIndex, lastApplied].map((index) => (role === "crashed" ? "–" : shown.commits ? index : "?")),
         leader?.nextIndex[id] ?? "–",

@@ -71,7 +71,7 @@ export function drawHeadline(element, stage, hues) {
 export function drawPrompt(element, stage) {
     const { violation, open } = stage;
     const question = questionOf(stage);
-    const harm = open ? undefined : violation && `Violated: ${violation.join(". ")}`;
+    const harm = open ? undefined : violation && `Violated: ${violation.filter(Boolean).join(". ")}`;
     element.hidden = !question && !harm;
     element.classList.toggle("bad", !question);
     show(element, [question?.asks, question?.how, stage.partition, harm], () => [

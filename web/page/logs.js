@@ -419,7 +419,8 @@ function headingOf({ unit, small }, moment, area) {
 }
 
 /** @type {(pen: Pen, heading: Heading, figure: Figure, server: Server, row: Box) => void} */
-function drawHeading({ layers: { logs }, hues, unit, small, smallest, server: selected }, heading, figure, { id, currentTerm }, row) {
+function drawHeading({ layers: { logs }, hues, unit, small, smallest, server: selected }, heading, figure, server, row) {
+    const { id, currentTerm, isUnreadable } = server;
     const { y } = centreOf(row);
     const bold = { size: clamp(row.height * 0.7, smallest, unit), weight: 700 };
     const hue = hues(currentTerm);
@@ -440,7 +441,7 @@ function drawHeading({ layers: { logs }, hues, unit, small, smallest, server: se
         }
     }
     if (heading.term !== null) {
-        logs.write(`row${id}term`, { x: heading.term, y }, `${currentTerm}`, { ...bold, fill: hue.text });
+        logs.write(`row${id}term`, { x: heading.term, y }, isUnreadable ? "?" : `${currentTerm}`, { ...bold, fill: hue.text });
     }
     if (heading.commit !== null) {
         logs.write(`row${id}commit`, { x: heading.commit, y }, `${figure.commit ?? "–"}`, bold);

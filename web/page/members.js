@@ -11,18 +11,11 @@ const names = (ids) => ids.map(serverName).join(" ");
 /**
  * @param {string} name
  * @param {number[]} ids
- * @param {boolean} votes
+ * @param {string} quorum
  * @param {string} count
  */
-const setOf = (name, ids, votes, count = "") =>
-    make(
-        "span",
-        { class: "chip" },
-        `${name} `,
-        make("b", {}, names(ids)),
-        votes ? `, majority ${Math.floor(ids.length / 2) + 1}` : "",
-        make("b", {}, count),
-    );
+const setOf = (name, ids, quorum = "", count = "") =>
+    make("span", { class: "chip" }, `${name} `, make("b", {}, names(ids)), quorum, make("b", {}, count));
 
 /**
  * Counts the copies of the entry that a leader waits for, among the old or the new voters.
@@ -43,11 +36,17 @@ function countOf(pending, side) {
  * @param {Members} members
  * @param {Pending | undefined} pending
  */
-function setsOf({ voters, outgoing, learners }, pending) {
+function setsOf({ voters, outgoing, learners, isHalfEnough }, pending) {
+    /** @param {number[]} ids */
+    const quorumOf = (ids) => (isHalfEnough ? `, needs ${Math.ceil(ids.length / 2)}` : `, majority ${Math.floor(ids.length / 2) + 1}`);
     const all = outgoing
-        ? [setOf("old voters", outgoing, true, countOf(pending, "outgoing")), " and ", setOf("new voters", voters, true, countOf(pending, "voters"))]
-        : [setOf("voters", voters, true)];
-    return learners.length ? [...all, " ", setOf("learners", learners, false)] : all;
+        ? [
+              setOf("old voters", outgoing, quorumOf(outgoing), countOf(pending, "outgoing")),
+              " and ",
+              setOf("new voters", voters, quorumOf(voters), countOf(pending, "voters")),
+          ]
+        : [setOf("voters", voters, quorumOf(voters))];
+    return learners.length ? [...all, " ", setOf("learners", learners)] : all;
 }
 
 /**

@@ -7,8 +7,8 @@ export type Seat = Point & { r: number };
 
 export type Role = "leader" | "follower" | "candidate" | "preCandidate" | "learner" | "outsider" | "crashed" | "frozen";
 export type Entry = { index: number; term: number; value: string; isCommitted: boolean };
-export type Members = { voters: number[]; outgoing: number[] | null; learners: number[] };
-export type Request = { sent: string; to: number | null; at: number; state: string; outcome: string };
+export type Members = { voters: number[]; outgoing: number[] | null; learners: number[]; isHalfEnough: boolean };
+export type Request = { sent: string; to: number | null; at: number; state: string; outcome: string; tone: "good" | "plain" | "bad" };
 export type Button = { key: string; label: string };
 export type Verb = Button & { presses: string; refusal: string | null };
 export type Question = { text: string; expects: string; choices: string[]; has_letters: boolean; is_number: boolean; answer: string };
@@ -32,6 +32,7 @@ export interface Server {
     pending: Pending | null;
     id: number;
     role: Role;
+    isUnreadable: boolean;
     currentTerm: number;
     votedFor: number | null;
     timer: [number, number] | null;
@@ -243,7 +244,7 @@ export interface Stage {
     open: Open | null;
     toast: [string, boolean] | null;
     brokenRules: string[];
-    violation: [string, string] | null;
+    violation: [string, string | null] | null;
     requests: Request[];
     extensions: string[];
     longestTimeout: number;

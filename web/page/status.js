@@ -77,6 +77,6 @@ export function drawSafety(element, { picture: { isSafe, suspendedChecks } }) {
     const safeText = suspendedChecks ? "partly checked" : "safe ✓";
     const text = isSafe ? safeText : "violated ✗";
     element.classList.toggle("is-bad", !isSafe);
-    element.title = suspendedChecks ? `Suspended checks: ${suspendedChecks}.` : "";
+    element.title = suspendedChecks ? `${suspendedChecks}.` : "";
     show(element, text, () => [text]);
 }

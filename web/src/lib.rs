@@ -443,10 +443,13 @@ impl Lab {
         }
     }
 
-    /// Returns the index of the last story line for the event with this ID.
+    /// Returns the index of the story line with this ID, or `None` if the story has dropped it.
     fn find_story_line(&self, event: u32) -> Option<usize> {
-        let mut lines = self.app.frame_input().story.iter();
-        lines.rposition(|line| line.ordinal == u64::from(event))
+        let history = self.app.frame_input().story.history();
+        let index = history.count_retained_lines(event.into());
+        let is_retained =
+            index < history.lines().len() && history.line_number_in_run(index) == u64::from(event);
+        is_retained.then_some(index)
     }
 
     /// Lets the cluster run up to a virtual time at once, unless it stops before.

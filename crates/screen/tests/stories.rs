@@ -182,7 +182,7 @@ fn a_rule_that_is_broken_by_hand_stops_time_only_at_its_harm() {
     for _ in 0..100 {
         learner.send_command("run").advance_frame();
         if !learner.app.runs() {
-            learner.assert_shows(&["One term has two leaders"]);
+            learner.assert_shows(&["Term 1 has two leaders"]);
             stops += 1;
         }
     }

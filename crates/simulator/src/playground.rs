@@ -83,7 +83,8 @@ pub use self::spacetime::Spacetime;
 pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
 #[doc(hidden)]
 pub use self::world::{
-    AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding,
+    AnswerVerdict, AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts,
+    StateMachineFinding,
 };
 pub use self::world::{
     Asked, AskingImage, BacklogImage, COUNT_MAX, Call, Calls, Checkpoint, ClientSession, Clients, ImageError,

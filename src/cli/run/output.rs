@@ -74,10 +74,7 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
             let record = Record {
                 at: world.now(),
                 ordinal,
-                what: TraceEvent::Violated {
-                    property: violation.property.name().to_owned(),
-                    detail: violation.to_string(),
-                },
+                what: TraceEvent::Violated(violation.clone()),
             };
             if let Some(line) = self.narrator.tell(&record) {
                 print_story_line(self.out, &line, self.columns)?;

@@ -3,9 +3,8 @@
 
 use raft_consensus::types::NodeId;
 use raft_play_files::language::DiskOverrides;
-use raft_simulator::check::Property;
 use raft_simulator::explain::phrases::Percentage;
-use raft_simulator::explain::{Wordings, describe_harm, is_slower_than_usual};
+use raft_simulator::explain::{Wordings, is_slower_than_usual};
 use raft_simulator::playground::{
     ClusterView, DiskSettings, LinkSettings, NodeView, ServerNames, Settings, Span, Whereabouts,
 };
@@ -90,25 +89,16 @@ pub(crate) fn label_active_faults(cluster: &ClusterView, disk_overrides: &DiskOv
     labels
 }
 
-/// Lists the checks that a lost disk has suspended, and says why. Returns `None` if all checks run.
+/// Says that a lost disk has suspended some checks. Returns `None` if all checks run.
 pub(crate) fn describe_suspended_checks(cluster: &ClusterView, names: &ServerNames) -> Option<String> {
-    if cluster.replaced_disks.is_empty() {
-        return None;
-    }
-
-    // A cluster with programs has no lost disks, so their check is not listed.
-    let is_suspended =
-        |property: &&Property| describe_harm(**property).is_none() && **property != Property::ProgramAnswers;
-    let titles: Vec<&str> = Property::ALL
-        .iter()
-        .filter(is_suspended)
-        .map(|property| property.title())
-        .collect();
+    let disks = match cluster.replaced_disks.len() {
+        0 => return None,
+        1 => "its disk",
+        _ => "their disks",
+    };
+    let servers = names.format_list(&cluster.replaced_disks);
     Some(format!(
-        "{}. They assume that disks keep their data, which is no longer true for {}. What a client can \
-         notice is still checked",
-        titles.join(", "),
-        names.format_list(&cluster.replaced_disks)
+        "Some checks are suspended, because {servers} lost {disks}"
     ))
 }
 

@@ -14,16 +14,16 @@ use super::prediction::Count;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct PartitionGroup {
     pub(crate) servers: BTreeSet<NodeId>,
-    /// True if the group's running voters are a majority. `None` while the picture must not reveal
-    /// it.
-    pub(crate) is_majority: Option<bool>,
+    /// True if the group's running voters can elect and commit. `None` while the picture must not
+    /// reveal it.
+    pub(crate) is_enough: Option<bool>,
     /// The number of voters in the group, e.g. `3 of 5`.
     share: String,
     /// The short form of `share`, e.g. `3/5`.
     #[serde(skip)]
     short: String,
     /// What that number means, e.g. `a majority`. `None` while the picture must not reveal it.
-    verdict: Option<&'static str>,
+    pub(crate) verdict: Option<&'static str>,
     /// True if the group is only a majority together with voters that are down.
     #[serde(skip)]
     needs_restarts: bool,
@@ -44,19 +44,17 @@ impl PartitionGroup {
 
         let is_up = |id: &NodeId| cluster.node(*id).is_some_and(NodeView::is_up);
         let running_servers = servers.iter().copied().filter(is_up).collect();
-        let has_running_majority = Count::of(&running_servers, most_up_to_date, cluster).is_enough();
-        let needs_restarts = voter_count.is_enough() && !has_running_majority;
+        let running_count = Count::of(&running_servers, most_up_to_date, cluster);
+        let needs_restarts = voter_count.is_enough() && !running_count.is_enough();
 
-        let verdict = if has_running_majority {
-            "a majority"
-        } else if needs_restarts {
-            "too few are up"
-        } else {
-            "no majority"
+        let verdict = match running_count.describe_if_enough() {
+            Some(amount) => amount,
+            None if needs_restarts => "too few are up",
+            None => "no majority",
         };
         Some(Self {
             servers,
-            is_majority: reveals_majority.then_some(has_running_majority),
+            is_enough: reveals_majority.then_some(running_count.is_enough()),
             share: voter_count.format_out_of_total(),
             short: voter_count.format_compact(),
             verdict: reveals_majority.then_some(verdict),
@@ -95,8 +93,8 @@ impl PartitionGroup {
         }
 
         // Beside a group that is called a majority, a bare count would look like no majority.
-        if self.is_majority == Some(true) {
-            titles.push("majority".to_owned());
+        if let (Some(true), Some(verdict)) = (self.is_enough, self.verdict) {
+            titles.push(verdict.trim_start_matches("a ").to_owned());
         }
 
         titles.push(self.share.clone());

@@ -3,9 +3,11 @@
 
 mod trouble;
 
+use std::collections::BTreeSet;
+
 use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{ReplicationState, Rule};
-use raft_simulator::explain::phrases::choose_form;
+use raft_simulator::explain::phrases::{choose_form, join_with_and};
 use raft_simulator::explain::story::{
     RequestStatus, SentencePart, SentenceTone, StyledSentence, plain_part, styled_part,
 };
@@ -44,6 +46,12 @@ pub(crate) fn describe_situation(
 
     let outlook = story.outlook(cluster);
     let names = story.names();
+    if let Some(servers) = find_second_cluster(cluster) {
+        let verb = choose_form(servers.len(), "forms", "form");
+        let servers = join_with_and(servers.iter().map(|id| names.of(*id)));
+        return vec![plain_part(format!("{servers} {verb} a second cluster."))];
+    }
+
     let text = match outlook.assess_leadership(story.history(), passed_lines) {
         LeadershipSituation::NoLeader(Some(reason)) => {
             format!("No leader. {}.", describe_no_leader_reason(reason, names))
@@ -81,6 +89,35 @@ pub(crate) fn describe_situation(
         }
     };
     vec![plain_part(text)]
+}
+
+/// Returns a leader and those of its followers that are not members either, if they can commit among
+/// themselves. They have forgotten their removal.
+fn find_second_cluster(cluster: &ClusterView) -> Option<BTreeSet<NodeId>> {
+    if cluster.broken.is_empty() {
+        return None;
+    }
+
+    let most_advanced = cluster.nodes.iter().max_by_key(|node| node.commit)?;
+    let members = most_advanced.log.configuration_at(most_advanced.commit);
+    cluster.leaders().into_iter().find_map(|leader| {
+        let is_supporter = |node: &&NodeView| {
+            let follows = matches!(node.role, RoleView::Follower { leader: Some(id) } if id == leader.id);
+            let is_outsider = !members.is_member(node.id);
+            is_outsider
+                && node.is_up()
+                && node.term == leader.term
+                && (follows || node.vote == Some(leader.id))
+        };
+        let supporters: BTreeSet<NodeId> = cluster
+            .nodes
+            .iter()
+            .filter(is_supporter)
+            .map(|node| node.id)
+            .collect();
+        (supporters.contains(&leader.id) && Count::of(&supporters, leader, cluster).is_enough())
+            .then_some(supporters)
+    })
 }
 
 /// Returns e.g. `S2 reports that S1 leads term 3, but this screen can't reach S1.`
@@ -237,13 +274,13 @@ fn describe_joint_consensus_leader(
     let new_voters = reachable.voters;
     let name = names.of(leader.id);
 
-    if old_voters.is_enough() && new_voters.is_enough() {
+    if old_voters.is_majority() && new_voters.is_majority() {
         return Some(format!(
             "{name} changes the voters. A majority of the old and of the new ones must agree."
         ));
     }
 
-    // With a rule off, one majority is enough.
+    // With a rule off, less is enough.
     if reach.is_enough {
         return Some(format!("{name} changes the voters."));
     }
@@ -319,7 +356,12 @@ fn describe_single_leader(
     let text = if counts_learners && !reachable.has_all_voters() {
         format!("{main_clause}. It {reach_verb} {voter_count}, and counts learners toward a majority.")
     } else if !reachable.has_all_voters() {
-        format!("{main_clause}. It {reach_verb} {voter_count} voters, which is a majority.")
+        let amount = if reachable.voters.is_majority() {
+            "a majority"
+        } else {
+            "enough, because the rule majority is off"
+        };
+        format!("{main_clause}. It {reach_verb} {voter_count} voters, which is {amount}.")
     } else if leader.unknown.log || outlook.cluster.is_observed {
         // A log file says nothing about links, and nothing about a server that was killed.
         format!("{main_clause}.")
@@ -368,7 +410,16 @@ fn describe_several_leaders(
 
     let reason = match with_majority[..] {
         [] => format!("None {reach_verb} a majority"),
-        [(leader, _)] => format!("Only {} {reach_verb} a majority", name_of(leader)),
+        [(leader, reach)] => {
+            let members = outlook.effective_configuration(leader);
+            let reachable = Count::in_configuration(&members, outlook.cluster.threshold(), &reach.reached);
+            let amount = if reachable.is_majority() {
+                "a majority"
+            } else {
+                "enough voters"
+            };
+            format!("Only {} {reach_verb} {amount}", name_of(leader))
+        }
         [(first, _), (second, _), ..] if first.term == second.term => {
             format!(
                 "{} and {} both lead term {}",
@@ -376,6 +427,11 @@ fn describe_several_leaders(
                 name_of(second),
                 first.term
             )
+        }
+        [(first, first_reach), (second, second_reach), ..]
+            if first_reach.reached.is_disjoint(&second_reach.reached) =>
+        {
+            format!("{} and {} can both commit", name_of(first), name_of(second))
         }
         [_, (older, _), ..] if !heeds_higher_terms => format!("{} ignores higher terms", name_of(older)),
         [(newest, _), (older, _), ..] => {

@@ -135,9 +135,12 @@ impl HiddenFactRemark {
         ))
     }
 
-    /// Returns e.g. `(“x is 1” is wrong: …)`, with `mistake` after the colon.
+    /// Returns e.g. `(“x is 1” is old)`, or `(“x is 1” is wrong: …)` with a level's `mistake`.
     pub(crate) fn for_wrong_answer(bar: &ClientBar, mistake: &str) -> Self {
         let answer = format!("“{}”", request::describe_outcome(bar));
+        if bar.verdict.name_mistake() == Some(mistake) {
+            return Self::new(answer, &format!("is {mistake}"), mistake);
+        }
         Self([
             format!("({answer} is wrong: {mistake})"),
             format!("({answer}: {mistake})"),

@@ -27,19 +27,12 @@ pub(super) fn measure_height(input: &FrameInput<'_>, columns: u16) -> u16 {
         .clamp(MIN_ROWS, MAX_ROWS)
 }
 
-/// Returns `✗ <harm>: <unsafe step>. Violated: <property>. <detail>`, without the unknown parts.
+/// Returns `✗ <loss>. Violated: <property>. <unsafe step>`, without the unknown parts.
 fn format_violation(input: &FrameInput<'_>, banner: &Banner) -> String {
-    let harm = match (input.describe_violation_harm(), input.describe_unsafe_step()) {
-        (Some(harm), Some(unsafe_step)) => format!("{harm}: {unsafe_step}. "),
-        (Some(harm), None) => format!("{harm}. "),
-        (None, _) => String::new(),
-    };
-    format!(
-        "{} {harm}Violated: {}. {}",
-        glyph::DOWN,
-        banner.property,
-        input.format_violation_detail(banner)
-    )
+    let mut sentences = Vec::from_iter(input.describe_client_loss(banner).map(str::to_owned));
+    sentences.push(format!("Violated: {}", banner.property));
+    sentences.extend(input.describe_violation_further(banner));
+    format!("{} {}", glyph::DOWN, sentences.join(". "))
 }
 
 pub fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {

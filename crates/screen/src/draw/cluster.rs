@@ -195,7 +195,7 @@ fn find_server_fault(faults: &[FaultLabel], server: NodeId) -> Option<&FaultLabe
 
 /// Draws a dashed frame with the group's title. Its colour shows whether the group is a majority.
 fn draw_partition_group_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let style = match group.is_majority {
+    let style = match group.is_enough {
         Some(true) => theme.good,
         Some(false) => theme.wall,
         None => theme.warn,

@@ -79,9 +79,15 @@ pub(super) fn collect_server_fields(
 ) -> Figure2FieldGroup {
     let voted_for = match node.vote {
         Some(candidate) => names.of(candidate).to_string(),
+        None if node.unknown.vote => "unknown".to_owned(),
         None => "none".to_owned(),
     };
-    let mut fields = vec![("currentTerm", node.term.to_string()), ("votedFor", voted_for)];
+    let term = if node.unknown.term {
+        "unknown".to_owned()
+    } else {
+        node.term.to_string()
+    };
+    let mut fields = vec![("currentTerm", term), ("votedFor", voted_for)];
 
     // The other fields are volatile, so a server loses them when it stops.
     if node.condition != Condition::Down {

@@ -206,7 +206,10 @@ fn format_safety_status(input: &FrameInput<'_>, has_test_failed: bool, theme: &T
         return (format!("{} test failed", glyph::DOWN), theme.bad);
     }
 
-    let has_unknown_log = cluster.nodes.iter().any(|node| node.unknown.log);
+    let has_unknown_log = cluster
+        .nodes
+        .iter()
+        .any(|node| node.unknown.log && !node.has_unreadable_disk());
     let is_partly_checked = (has_unknown_log && !cluster.is_observed) || !cluster.replaced_disks.is_empty();
     match cluster.broken.len() {
         0 if is_partly_checked => ("partly checked".to_owned(), theme.faint),

@@ -28,6 +28,7 @@ use super::layout::take_bottom;
 use super::text::{Pen, choose_longest_fitting, width};
 use super::{Hit, pane};
 use crate::describe::content;
+use crate::describe::groups::PartitionGroup;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 use crate::state::servers::Servers;
@@ -202,13 +203,16 @@ fn explain_group_letters(table: &LogTableLayout<'_>) -> Option<String> {
     }
 
     let last_letter = group_letter(table.groups.len() - 1);
-    let majority_index = table
-        .groups
-        .iter()
-        .position(|group| group.is_majority == Some(true));
-    let majority_note = match majority_index {
-        Some(index) => format!(", {} is a majority", group_letter(index)),
-        None => String::new(),
+    let mut groups = table.groups.iter().enumerate();
+    let majority_note = match groups.find(|(_, group)| group.is_enough == Some(true)) {
+        Some((
+            index,
+            PartitionGroup {
+                verdict: Some(amount),
+                ..
+            },
+        )) => format!(", {} is {amount}", group_letter(index)),
+        Some(_) | None => String::new(),
     };
     Some(format!("groups A–{last_letter}{majority_note}"))
 }

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::LogPosition;
 use raft_simulator::explain::Wordings;
-use raft_simulator::explain::story::RequestStatus;
+use raft_simulator::explain::story::{RequestStatus, SentenceTone};
 use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -130,7 +130,11 @@ pub(super) fn describe_outcome(bar: &ClientBar, input: &FrameInput<'_>, theme: &
     let style = match bar.end {
         _ if !input.view.shown().values => return ("?".to_owned(), theme.faint),
         BarEnd::Waiting => theme.warn,
-        BarEnd::Answered { .. } => theme.good,
+        BarEnd::Answered { .. } => match input.choose_answer_tone(bar) {
+            SentenceTone::Good => theme.good,
+            SentenceTone::Bad => theme.bad,
+            SentenceTone::Plain | SentenceTone::Waiting | SentenceTone::Entry { .. } => theme.base,
+        },
         BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
     };
     (request::describe_outcome(bar), style)

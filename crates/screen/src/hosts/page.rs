@@ -123,8 +123,8 @@ pub struct Stage {
     pub toast: Option<(String, bool)>,
     /// The rules of Raft that the user has broken, as in the command `break`.
     pub broken_rules: Vec<String>,
-    /// The violated safety property, and the violation.
-    pub violation: Option<(String, String)>,
+    /// The violated safety property, and what the headline does not say about it.
+    pub violation: Option<(String, Option<String>)>,
     /// The latest requests of clients, oldest first.
     pub requests: Vec<Request>,
     /// The configuration in the log of [`ClusterView::reference`].
@@ -336,9 +336,15 @@ impl<W: Playable> App<W> {
             toast,
             violation: frame
                 .visible_violation()
-                .map(|banner| (banner.property.clone(), frame.format_violation_detail(banner))),
-            requests: view.requests.iter().map(Request::from_client_bar).collect(),
-            members: cluster.configuration().map(Members::from_configuration),
+                .map(|banner| (banner.property.clone(), frame.describe_violation_further(banner))),
+            requests: view
+                .requests
+                .iter()
+                .map(|bar| Request::from_client_bar(bar, frame))
+                .collect(),
+            members: cluster
+                .configuration()
+                .map(|members| Members::from_configuration(members, cluster.threshold())),
             extensions: list_enabled_extensions(cluster),
             longest_timeout: u64::try_from(longest_timeout.as_millis()).unwrap_or(u64::MAX),
             shows_fields: view.shows_fields,

@@ -135,8 +135,19 @@ impl FrameInput<'_> {
         let facts = self.story.line_facts(line);
         let mut forms = line_sentence_variants(&self.story[line], facts).to_vec();
         if let Some(EventReason::Violation(violation)) = facts.cause.reason.as_deref() {
-            // If the longest form does not fit, name the violated property.
-            forms.insert(1, vec![plain_part(format!("Violated: {}", violation.title))]);
+            // The check's own sentence belongs to the details, if there is a better one.
+            let violated = format!("Violated: {}", violation.title);
+            forms.insert(1, vec![plain_part(&violated)]);
+            if let Some(loss) = &violation.loss {
+                let loss = loss.longest();
+                forms.splice(
+                    ..1,
+                    [
+                        vec![plain_part(format!("{loss}. {violated}"))],
+                        vec![plain_part(loss)],
+                    ],
+                );
+            }
         }
         for form in &mut forms {
             form.push(plain_part("."));

@@ -108,7 +108,8 @@ use raft_consensus::durable::{GroupSync, Metadata, SnapshotWriter, Store, Write}
 use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{ClusterId, Configuration, Entries, LogIndex, LogPosition, NodeId, Snapshot};
 
-pub(crate) use self::error::LOST;
+#[doc(hidden)]
+pub use self::error::LOST;
 pub use self::error::{Damage, Evidence, Inconsistency, OpenError, OutOfPlace, SnapshotDamage, WalError};
 use self::header::SegmentHeader;
 pub use self::image::WalImage;

@@ -12,6 +12,11 @@ impl Checker {
         self.acknowledged
     }
 
+    /// Returns the index that a pending read must see.
+    pub(crate) fn index_needed_by_read(&self, read: ProposalId) -> Option<LogIndex> {
+        self.pending_reads.get(&read).copied()
+    }
+
     /// Lets a pending read be answered from any state.
     pub(crate) fn exempt_read(&mut self, read: ProposalId) {
         self.pending_reads.remove(&read);
@@ -77,8 +82,9 @@ impl Checker {
                 "If the state machine is yours, its `apply` may not be deterministic, or its snapshots may \
                  lack a part of the state"
             };
+            // Every server computes the result of a command, but only one answers its client.
             let detail = format!(
-                "{node} answered {request} with {answer}, but a replay of the committed entries up to \
+                "{node} computed {answer} for {request}, but a replay of the committed entries up to \
                  {index} gives {replayed}. {cause}"
             );
             let violation = Violation::new(Property::ClientsSeeOneLog, node, detail);

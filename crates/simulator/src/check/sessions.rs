@@ -213,7 +213,7 @@ impl SessionEffectChecker {
             )
         } else if *first.answer != *answer {
             format!(
-                "{node} answered {session}{serial} at {index} differently than {} at {}",
+                "{node} computed another answer to {session}{serial} at {index} than {} at {}",
                 first.node, first.index
             )
         } else {

@@ -10,6 +10,7 @@ use raft_consensus::Rule;
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 
 use super::faults::reach::LostContactDirection;
+use super::wordings::Wordings;
 use crate::check::Property;
 
 /// The violations that a client can notice, each with its harm. Other violations only lead to
@@ -220,6 +221,8 @@ pub struct ExplainedViolation {
     pub title: String,
     /// The message of the failed check.
     pub detail: String,
+    /// What a client loses, e.g. `x=2 was confirmed, and the new leader S3 lacks it`.
+    pub loss: Option<Wordings>,
     /// The rule that was off.
     pub rule: Option<Rule>,
     /// The lines at which the servers behind the violation have lost their disks, oldest first.

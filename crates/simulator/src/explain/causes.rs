@@ -289,6 +289,7 @@ impl CauseTracker {
                     node,
                     proposal,
                     answer,
+                    ..
                 },
                 _,
             ) => {
@@ -300,8 +301,9 @@ impl CauseTracker {
                 }
                 self.explain_refusal(context, names.of(*node), answer)
             }
-            (TraceEvent::Violated { property, .. }, Some(line)) => {
-                self.unsafe_steps.explain_violation(context, property, line.words)
+            (TraceEvent::Violated(violation), Some(line)) => {
+                self.unsafe_steps
+                    .explain_violation(context, violation.property.name(), line.words)
             }
             _ => StoryLineCause::default(),
         }

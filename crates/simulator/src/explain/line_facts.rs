@@ -10,8 +10,8 @@ use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Propos
 use super::decision::ServerDecision;
 use crate::explain::cause::StoryLineCause;
 use crate::explain::faults::FaultHistory;
-use crate::playground::Command;
 use crate::playground::names::ServerNames;
+use crate::playground::{AnswerVerdict, Command};
 
 /// The facts that a line of the Story describes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,6 +30,8 @@ pub struct LineFacts {
     pub faults: Arc<FaultHistory>,
     /// The request that the event answers, and the answer that its client got.
     pub answer: Option<(ProposalId, RequestAnswer)>,
+    /// Whether that answer is right.
+    pub verdict: AnswerVerdict,
     /// The state of all servers after the event, sorted by ID.
     pub lifelines: Arc<[LifelineServerState]>,
     /// The server names that the line uses.

@@ -1,5 +1,6 @@
 //! The narrator's memory: values from earlier records that later lines need.
 
+pub(crate) mod applied;
 mod node;
 pub(crate) mod traffic;
 
@@ -14,8 +15,9 @@ use raft_consensus::types::{
     MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
 };
 use raft_consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
-use raft_server::node::RouteEvent;
+use raft_server::node::{ClientAnswer, RouteEvent};
 
+use self::applied::AppliedEntries;
 pub(super) use self::node::{NarratorNodeMemory, RoleDetails};
 use self::traffic::{DeliveryIncident, DeliveryProblemMemory};
 use super::cause::StoryLineId;
@@ -48,6 +50,7 @@ pub(crate) struct NarratorMemory {
     pub(super) faults: Arc<FaultHistory>,
     pub(super) traffic: Arc<DeliveryProblemMemory>,
     pub(super) elections: ElectionTracker,
+    pub(super) applied: AppliedEntries,
     /// The links for which the story already says that they deliver nothing.
     reported_dead_links: BTreeSet<(NodeId, NodeId)>,
     pub(super) are_disks_unknown: bool,
@@ -416,6 +419,26 @@ impl NarratorMemory {
             TraceEvent::Delivered { envelope, .. } => self.on_message_delivered(envelope, record.at),
             TraceEvent::Lost { envelope, reason, .. } => self.remember_reported_dead_link(envelope, *reason),
             TraceEvent::Routes { node, event } => self.on_route_event(*node, event),
+            TraceEvent::Applied {
+                position,
+                payload,
+                execution,
+                ..
+            } => self.applied.record_applied(*position, payload, execution),
+            TraceEvent::Answered {
+                node,
+                answer,
+                verdict,
+                ..
+            } => {
+                self.applied.record_verdict(*verdict);
+                if let ClientAnswer::Done { index, .. } = *answer
+                    && let Some(entry) = self.entry(*node, index)
+                {
+                    self.applied
+                        .record_confirmation(LogPosition::new(index, entry.term));
+                }
+            }
             _ => {}
         }
     }

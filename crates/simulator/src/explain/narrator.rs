@@ -21,7 +21,7 @@ use raft_consensus::types::{
 };
 use raft_server::machine::{Inspect, readable};
 
-use super::cause::{StoryLineCause, StoryLineId};
+use super::cause::{EventReason, StoryLineCause, StoryLineId};
 use super::causes::{CauseTracker, TraceRecordStoryLine};
 use super::decision::ServerDecision;
 use super::faults::{FaultHistory, FaultKind};
@@ -37,12 +37,16 @@ use super::vanishing::VanishingEntries;
 use super::words::content::{format_entry_content, format_membership_change};
 use super::words::line_draft::LineDraft;
 use super::words::{
-    self, client, commands, election, event, fault, gossip, manual_delivery, replication, snapshots, tutor,
+    self, client, commands, election, event, fault, gossip, loss, manual_delivery, replication, snapshots,
+    tutor,
 };
 use super::{decision, story_events};
 use crate::playground::machine_vtable::MachineVtable;
 use crate::playground::names::{ServerName, ServerNames};
-use crate::playground::{ClusterView, Command, Record, Settings, Stop, Switch, Timer, TraceEvent};
+use crate::playground::world::strip_operator_advice;
+use crate::playground::{
+    AnswerVerdict, ClusterView, Command, Record, Settings, Stop, Switch, Timer, TraceEvent,
+};
 
 /// The settings for formatting servers, entries and answers.
 #[derive(Clone, Copy, Debug)]
@@ -244,10 +248,12 @@ impl Narrator {
 
         // The rows track every answer, so an answer always gets a line.
         let mut request_answer = None;
+        let mut answer_verdict = AnswerVerdict::Right;
         if let TraceEvent::Answered {
             node,
             proposal,
             answer,
+            verdict,
         } = &record.what
         {
             if draft.is_none() {
@@ -258,6 +264,7 @@ impl Narrator {
             }
             let answer = story_events::translate_client_answer(&self.memory, self.wording(), *node, answer);
             request_answer = Some((*proposal, answer));
+            answer_verdict = *verdict;
         }
 
         let rule = draft.as_ref().and_then(LineDraft::quoted_rule);
@@ -269,9 +276,16 @@ impl Narrator {
             event: &interpreted.event,
             rule,
         });
-        let cause = self
+        let mut cause = self
             .causes
             .track_and_find_cause(record, line_for_causes, &self.memory, &self.names);
+
+        // The cause tracker has no wording for commands.
+        if let TraceEvent::Violated(violation) = &record.what
+            && let Some(EventReason::Violation(explained)) = cause.reason.as_deref_mut()
+        {
+            explained.loss = loss::describe_client_loss(&self.memory, self.wording(), violation);
+        }
 
         // No outcome depends on a detail of manual mode, so the cause tracker doesn't get its line.
         let interpreted = interpreted.or_else(|| self.narrate_manual_step(record));
@@ -294,6 +308,7 @@ impl Narrator {
             unseen_values,
             vanished_entries: self.vanishing.take_vanished_entries(),
             answer: request_answer,
+            verdict: answer_verdict,
             ..self.standalone_line_facts()
         };
         Some((line, facts))
@@ -457,9 +472,7 @@ impl Narrator {
             TraceEvent::Answered { node, answer, .. } => {
                 client::describe_client_answer(memory, wording, name(node), answer)
             }
-            TraceEvent::Violated { property, detail } => {
-                Some(fault::describe_violation(memory, wording, property, detail))
-            }
+            TraceEvent::Violated(violation) => Some(fault::describe_violation(memory, wording, violation)),
             TraceEvent::Compared { node, difference } => {
                 Some(tutor::describe_step_difference(name(node), difference))
             }
@@ -524,6 +537,7 @@ impl Narrator {
             vanished_entries: Vec::new(),
             faults: Arc::clone(&self.memory.faults),
             answer: None,
+            verdict: AnswerVerdict::Right,
             names: Arc::clone(&self.names),
             is_scripted: false,
         }
@@ -568,7 +582,7 @@ fn summarize_server_failure(record: &Record, names: &ServerNames) -> Option<Stri
         return None;
     };
 
-    let cause = readable(strip_log_file_name(reason).as_bytes());
+    let cause = readable(strip_log_file_name(strip_operator_advice(reason)).as_bytes());
     Some(format!("{} fails: {cause}", names.of(*node)))
 }
 

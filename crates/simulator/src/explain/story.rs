@@ -6,10 +6,10 @@
 //! Each line has its `LineFacts`. A line finds its row by an identity in those facts, such as the
 //! index and term of an entry, and not by its text.
 //!
-//! A row says what was true at its time. Three things close all rows above them: a command that is
-//! not a request, a failure, and a change of the leaders or the members. A closed row never
-//! changes, so `run` prints it and drops it. On the screen, a row keeps its earlier states, so a
-//! frame in the past only has to look them up.
+//! A row says what was true at its time. Four things close all rows above them: a command that is
+//! not a request, a failure, a violation that a client can notice, and a change of the leaders or
+//! the members. A closed row never changes, so `run` prints it and drops it. On the screen, a row
+//! keeps its earlier states, so a frame in the past only has to look them up.
 
 pub(crate) mod history;
 pub(crate) mod row;

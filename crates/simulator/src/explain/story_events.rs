@@ -92,7 +92,7 @@ impl StoryEventTranslator<'_> {
             | TraceEvent::WriteBegun { .. }
             | TraceEvent::SnapshotBegun { .. } => StoryEvent::Detail,
             TraceEvent::SnapshotFailed { .. }
-            | TraceEvent::Violated { .. }
+            | TraceEvent::Violated(_)
             | TraceEvent::Compared { .. }
             | TraceEvent::Printed { .. } => StoryEvent::Other,
         }

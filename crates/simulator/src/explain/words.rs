@@ -16,6 +16,7 @@ pub(super) mod forwarding;
 pub(super) mod gossip;
 mod ignored;
 pub(super) mod line_draft;
+pub(super) mod loss;
 pub(super) mod manual_delivery;
 mod membership;
 pub(crate) mod naming;

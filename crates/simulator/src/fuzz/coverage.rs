@@ -178,7 +178,7 @@ fn counter_of_trace_event(at: VirtualTime, trace_event: &TraceEvent) -> Option<C
         | TraceEvent::WriteBegun { .. }
         | TraceEvent::SnapshotBegun { .. }
         | TraceEvent::SnapshotFailed { .. }
-        | TraceEvent::Violated { .. }
+        | TraceEvent::Violated(_)
         | TraceEvent::Compared { .. }
         | TraceEvent::Printed { .. }
         | TraceEvent::ClientAsked(_)

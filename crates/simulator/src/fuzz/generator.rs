@@ -368,7 +368,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             | TraceEvent::WriteBegun { .. }
             | TraceEvent::SnapshotBegun { .. }
             | TraceEvent::SnapshotFailed { .. }
-            | TraceEvent::Violated { .. }
+            | TraceEvent::Violated(_)
             | TraceEvent::Compared { .. }
             | TraceEvent::Printed { .. }
             | TraceEvent::ClientAsked(_)

@@ -14,7 +14,7 @@ use raft_server::node::ClientAnswer;
 
 use super::history::build_operation_history;
 use super::label::describe_answer_to_label;
-use super::world::{Asked, Call, Calls, RequestOutcome, World};
+use super::world::{AnswerVerdict, Asked, Call, Calls, RequestOutcome, World};
 use crate::check::Property;
 
 /// Maximum number of requests that are shown, the latest first.
@@ -22,7 +22,7 @@ const SHOWN_REQUESTS: usize = 256;
 /// Maximum number of operations that are searched, so that a frame is not delayed.
 const SEARCHED_OPERATIONS: usize = 2_000;
 /// Limits of the search for each key, so that a frame is not delayed.
-const SEARCH_LIMITS: Limits = Limits {
+pub(super) const SEARCH_LIMITS: Limits = Limits {
     bytes: 16 << 20,
     steps: 200_000,
 };
@@ -89,6 +89,8 @@ pub struct ClientBar {
     pub tries: Vec<(VirtualTime, NodeId)>,
     /// Outcome of the request.
     pub end: BarEnd,
+    /// Whether its answer is right.
+    pub verdict: AnswerVerdict,
 }
 
 /// Outcome of a request.
@@ -316,5 +318,6 @@ fn to_client_bar<M: Inspect>(call: &Call) -> ClientBar {
         called: call.called,
         tries: call.tries.clone(),
         end: BarEnd::from_call::<M>(call),
+        verdict: call.verdict,
     }
 }

@@ -264,7 +264,8 @@ pub struct NodeView {
     pub failure: Option<String>,
     /// State of its disk.
     pub disk: DiskView,
-    /// The parts of the state that are unknown, because they come from an incomplete log.
+    /// The parts of the state that are unknown, because its disk is unreadable, or because they come
+    /// from an incomplete log.
     pub unknown: Unknown,
     /// Reason why an observer can't reach a real server. The other values are then the last known
     /// ones. `None` for simulated nodes.
@@ -318,6 +319,11 @@ impl SnapshotView {
 }
 
 impl NodeView {
+    /// True if the node is down, and its files are damaged or missing. Its term, vote and log are unknown.
+    pub const fn has_unreadable_disk(&self) -> bool {
+        self.failure.is_some() && self.unknown.log
+    }
+
     /// True if the node is running and not frozen.
     pub fn is_up(&self) -> bool {
         self.condition == Condition::Up

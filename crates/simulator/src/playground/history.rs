@@ -6,7 +6,7 @@ use linearizability::{Action, Answer, History, Moment, Operation, Outcome};
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::{Inspect, KeyValue, KeyValueCommand};
 
-use super::world::{Asked, Call, Calls, RequestOutcome, World};
+use super::world::{AnswerVerdict, Asked, Call, Calls, RequestOutcome, World};
 
 /// Response of the key-value store for a missing key.
 const NONE: &str = "none";
@@ -32,6 +32,21 @@ impl World<KeyValue> {
 
 /// Returns the history of recorded requests.
 pub(super) fn build_operation_history(calls: &Calls) -> History {
+    build_history(calls, Call::told)
+}
+
+/// Like [`build_operation_history`], but an answer that was not found right counts as no answer. So
+/// one wrong answer does not make all later ones look wrong.
+pub(super) fn build_history_of_right_answers(calls: &Calls) -> History {
+    build_history(calls, |call| match call.verdict {
+        AnswerVerdict::Right => call.told(),
+        AnswerVerdict::Old { .. } | AnswerVerdict::Wrong | AnswerVerdict::Unchecked => {
+            RequestOutcome::Nothing
+        }
+    })
+}
+
+fn build_history(calls: &Calls, outcome_of: fn(&Call) -> RequestOutcome<'_>) -> History {
     // Commands from before the recording began are operations without an answer.
     let mut operations: Vec<Operation> = calls
         .earlier
@@ -45,8 +60,7 @@ pub(super) fn build_operation_history(calls: &Calls) -> History {
         .iter()
         .filter_map(|call| Some((call, parse_operation(call)?)));
     for (call, mut operation) in requests {
-        let outcome_for_client = call.told();
-        match outcome_for_client {
+        match outcome_of(call) {
             RequestOutcome::NoEffect => continue,
             // The outcome is unknown, so the operation stays without an answer.
             RequestOutcome::Nothing => {}

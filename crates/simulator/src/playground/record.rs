@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 use super::cluster_view::MessageId;
 use super::command::Command;
 use super::program::Difference;
+use super::world::AnswerVerdict;
+use crate::check::Violation;
 
 /// Version of the trace. It must increase with every change that lets the same seed and commands
 /// produce different records, or another order. Recordings of other versions are rejected.
@@ -154,14 +156,11 @@ pub enum TraceEvent {
         proposal: ProposalId,
         /// The answer.
         answer: ClientAnswer,
+        /// Whether the answer is right.
+        verdict: AnswerVerdict,
     },
     /// A guarantee of Raft was violated. Time stops here.
-    Violated {
-        /// Name of the violated property.
-        property: String,
-        /// Description of the violation, in a sentence.
-        detail: String,
-    },
+    Violated(Violation),
     /// A command changed the delivery of a message in flight. A dropped message is recorded as
     /// [`Lost`](Self::Lost).
     Handled {

@@ -27,6 +27,7 @@ mod routes;
 mod server_files;
 mod start;
 mod timers;
+mod verdict;
 mod view;
 
 pub use self::calls::{Asked, Call, Calls, RequestOutcome};
@@ -37,6 +38,8 @@ pub use self::image::{
     TimerImage, WorldImage, WriteImage,
 };
 pub use self::start::{NODES_MAX, WorldError, WorldOptions};
+pub use self::verdict::AnswerVerdict;
+pub(crate) use self::view::strip_operator_advice;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -447,10 +450,8 @@ impl<M: Inspect + Default> World<M> {
     fn halt_on_violation(&mut self) {
         for violation in self.checks.take_new_violations() {
             self.is_halted = true;
-            let property = violation.property.name().to_owned();
-            let detail = violation.to_string();
             self.trace
-                .record_observation(self.now, TraceEvent::Violated { property, detail });
+                .record_observation(self.now, TraceEvent::Violated(violation));
         }
     }
 

@@ -79,9 +79,11 @@ impl PrintedSoFar {
         out: &mut PlainPrintout,
     ) {
         let view = frame.view;
-        let has_new_violation = view.violation.is_some() && view.violation != self.violation;
-        if has_new_violation && !frame.shows_only_text() {
-            out.push_text("A violation has stopped time. `why` explains it, and `run` goes on");
+        if let Some(banner) = &view.violation
+            && view.violation != self.violation
+            && !frame.shows_only_text()
+        {
+            out.push_text(&describe_stop_at_violation(frame, banner));
         }
         self.violation.clone_from(&view.violation);
 
@@ -109,5 +111,25 @@ impl PrintedSoFar {
     pub(super) fn print_note(&mut self, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         self.note = panes::format_current_note(frame);
         out.append(self.note.clone());
+    }
+}
+
+/// Says why time has stopped. The consequence of an earlier harm has no row, so it is named here.
+fn describe_stop_at_violation(frame: &FrameInput<'_>, banner: &Banner) -> String {
+    let history = frame.story.history();
+    let is_folded = frame.find_violation_line(banner).is_some_and(|(line, _)| {
+        let row = history.row_of_line(line).map(|row| &history.rows().all()[row]);
+        row.is_some_and(|row| {
+            row.latest_content().is_harm() && row.head_line.ordinal != frame.story[line].ordinal
+        })
+    });
+
+    if is_folded {
+        format!(
+            "A consequence has stopped time: {} is violated too. `run` goes on",
+            banner.property
+        )
+    } else {
+        "A violation has stopped time. `why` explains it, and `run` goes on".to_owned()
     }
 }

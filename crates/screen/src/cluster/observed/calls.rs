@@ -6,7 +6,7 @@ use linearizability::{Action, Answer, History, Limits, Operation, Verdict, judge
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::recording::{CallAction, CallEnd, ClientCall};
-use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
+use raft_simulator::playground::{AnswerVerdict, BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 
 /// Limits of the search for each key, so that a frame is not delayed.
 const LIMITS: Limits = Limits {
@@ -98,6 +98,7 @@ fn to_client_bar(server: NodeId, call: &ClientCall) -> ClientBar {
     };
 
     ClientBar {
+        verdict: AnswerVerdict::Right,
         words: label,
         serial: None,
         way: read_way,

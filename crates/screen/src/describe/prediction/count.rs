@@ -21,7 +21,7 @@ pub struct Count {
 pub(crate) struct QuorumCount {
     /// The number of voters that were counted.
     pub(crate) has: usize,
-    /// The size of a majority.
+    /// The number that is enough. That is a majority, unless the rule `majority` is off.
     pub(crate) needs: usize,
     /// The number of all voters.
     pub(crate) of: usize,
@@ -39,6 +39,10 @@ impl QuorumCount {
 
     pub(crate) fn is_enough(self) -> bool {
         self.has >= self.needs
+    }
+
+    pub(crate) fn is_majority(self) -> bool {
+        2 * self.has > self.of
     }
 
     fn has_all_voters(self) -> bool {
@@ -94,10 +98,28 @@ impl Count {
         self.voters.needs
     }
 
-    /// Returns true if this is a majority. During joint consensus, both sets of voters need a
-    /// majority.
+    /// Returns true if these voters can elect and commit. During joint consensus, both sets of voters
+    /// must be enough.
     pub fn is_enough(&self) -> bool {
         self.voters.is_enough() && self.outgoing.is_none_or(QuorumCount::is_enough)
+    }
+
+    /// Returns `a majority` for more than half of the voters, and `enough` if fewer suffice because
+    /// the rule `majority` is off. Returns `None` if these voters are too few.
+    pub(crate) fn describe_if_enough(&self) -> Option<&'static str> {
+        if !self.is_enough() {
+            return None;
+        }
+        Some(if self.is_majority() {
+            "a majority"
+        } else {
+            "enough"
+        })
+    }
+
+    /// True if these are more than half of the voters, and also of the old voters.
+    pub(crate) fn is_majority(&self) -> bool {
+        self.voters.is_majority() && self.outgoing.is_none_or(QuorumCount::is_majority)
     }
 
     /// True if no voter is missing. During joint consensus, that includes the old voters.

@@ -14,7 +14,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::super::text::{Pen, width};
-use super::node::{format_duration, has_failed_without_state};
+use super::node::format_duration;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::theme::Theme;
 use crate::state::frame::FrameInput;
@@ -155,7 +155,7 @@ fn describe_unsynced_data(node: &NodeView) -> String {
 
     match (unsynced_entries, node.disk.unsynced) {
         (Some(entries), bytes) => format!("{entries}: not synced yet ({bytes} bytes written)"),
-        (None, 0) if has_failed_without_state(node) => "nothing: the disk has no readable entry".to_owned(),
+        (None, 0) if node.has_unreadable_disk() => "nothing: the disk has no readable entry".to_owned(),
         (None, 0) if last_index == LogIndex::GENESIS => "nothing: the log is empty".to_owned(),
         (None, 0) => format!("nothing: all entries up to {last_synced} are synced"),
         (None, bytes) => format!("no entry, but {bytes} bytes (term, vote or snapshot)"),
@@ -209,7 +209,7 @@ fn describe_disk_contents(node: &NodeView) -> String {
     let first_index = node.log.first_index();
     let last_synced = node.durable;
     let entries = match last_synced.cmp(&first_index) {
-        Ordering::Less if has_failed_without_state(node) => "no readable entry".to_owned(),
+        Ordering::Less if node.has_unreadable_disk() => "no readable entry".to_owned(),
         Ordering::Less => "no entry".to_owned(),
         Ordering::Equal => format!("entry {first_index}"),
         Ordering::Greater => format!("entries {first_index} to {last_synced}"),

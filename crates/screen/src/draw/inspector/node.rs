@@ -5,7 +5,7 @@ mod outlook;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_consensus::types::{LogIndex, NodeId, Term};
+use raft_consensus::types::{LogIndex, NodeId};
 use raft_simulator::explain::phrases::Percentage;
 use raft_simulator::explain::{ClusterOutlook, FaultKind, is_slower_than_usual};
 use raft_simulator::playground::{
@@ -157,7 +157,7 @@ pub(crate) fn answer_server_questions(
     }
 
     let unknown_fields = node.unknown.names();
-    if !unknown_fields.is_empty() {
+    if !unknown_fields.is_empty() && !node.has_unreadable_disk() {
         let answer = format!("{}: the log does not contain it", unknown_fields.join(", "));
         return vec![("What is unknown?".to_owned(), answer)];
     }
@@ -227,7 +227,7 @@ fn answer_for_simulated_server(
     let failure = node.failure.clone();
     let answers = [
         failure.map(|reason| ("Why is it down?".to_owned(), reason)),
-        (!has_failed_without_state(node)).then_some(commit_status),
+        (!node.has_unreadable_disk()).then_some(commit_status),
         early_addresses,
         sessions,
         early_election,
@@ -243,7 +243,7 @@ fn answer_for_simulated_server(
 /// Lists the state of a server, e.g. `term 3`, `voted for S1` and `last entry 5`. `hides_commits`
 /// leaves out what is committed and applied, because that can be the answer to a note's question.
 fn list_server_facts(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Vec<String> {
-    if has_failed_without_state(node) {
+    if node.has_unreadable_disk() {
         return vec!["no term, vote or entry can be read from its disk".to_owned()];
     }
 
@@ -291,12 +291,6 @@ fn list_server_facts(node: &NodeView, names: &ServerNames, hides_commits: bool) 
         )),
     }
     facts
-}
-
-/// True if the server has failed, and its disk yields no state. Its files may be damaged or missing,
-/// so its log must not be called empty.
-pub(super) fn has_failed_without_state(node: &NodeView) -> bool {
-    node.failure.is_some() && node.term == Term::default() && node.log.last_index() == LogIndex::GENESIS
 }
 
 /// Returns `fact`, or e.g. `vote unknown` if the field's value is unknown.

@@ -75,7 +75,8 @@ fn format_log_rows(server: &NodeView, input: &FrameInput<'_>) -> Vec<Vec<String>
     let log = &server.log;
     let mut rows = Vec::new();
     if log.last_index() == LogIndex::GENESIS {
-        rows.push(vec!["log[]".to_owned(), "empty".to_owned()]);
+        let content = if server.unknown.log { "unknown" } else { "empty" };
+        rows.push(vec!["log[]".to_owned(), content.to_owned()]);
     }
     if let Some(snapshot) = server.snapshot {
         rows.push(vec![

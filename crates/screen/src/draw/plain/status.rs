@@ -4,6 +4,7 @@ use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::language::{ParseContext, ServerNameResolver, format_changed_settings};
 use raft_server::machine::Inspect;
+use raft_simulator::check::Property;
 use raft_simulator::playground::{NodeView, Place, World};
 
 use super::{GAP, PlainPrintout};
@@ -82,7 +83,12 @@ fn format_server_cells(input: &FrameInput<'_>, node: &NodeView) -> Vec<String> {
         Some(index) => index.to_string(),
         None => "-".to_owned(),
     };
-    vec![name, role, node.term.to_string(), commit]
+    let term = if node.unknown.term {
+        "?".to_owned()
+    } else {
+        node.term.to_string()
+    };
+    vec![name, role, term, commit]
 }
 
 /// Returns the width of a column, with the gap before it.
@@ -164,6 +170,9 @@ fn is_marked_as_uncommitted(input: &FrameInput<'_>, node: &NodeView, index: LogI
 /// Returns e.g. `2:x=1*` for an entry, `snapshot` if it was compacted, and an empty string if the
 /// log ends before `index`.
 fn format_entry_cell(input: &FrameInput<'_>, node: &NodeView, index: LogIndex) -> String {
+    if node.unknown.log {
+        return "?".to_owned();
+    }
     let Some(entry) = node.log.entry(index) else {
         let is_compacted = index < node.log.first_index();
         let placeholder = if is_compacted { "snapshot" } else { "" };
@@ -195,14 +204,18 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         }
     };
 
-    // The reasons advise replacing a server, so they are of no use after its removal.
+    // The reason why a server is down is of no use after its removal.
     for node in cluster
         .nodes
         .iter()
         .filter(|node| cluster.place(node.id) != Place::Outsider)
     {
         let title = format!("{} is down", names.of(node.id));
-        print_list(&title, Vec::from_iter(node.failure.clone()), "");
+        let mut sentences = Vec::from_iter(node.failure.clone());
+        if node.has_unreadable_disk() {
+            sentences.push("Put its files back and restart it, or wipe it".to_owned());
+        }
+        print_list(&title, sentences, ". ");
     }
 
     let groups = cluster.partition.iter().map(|group| names.format_list(group));
@@ -232,9 +245,14 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let disabled_rules = cluster.settings.rules.broken().map(|rule| rule.word().to_owned());
     print_list("Rules that are off", disabled_rules.collect(), ", ");
 
-    let violated_properties = cluster.broken.iter().map(ToString::to_string);
+    let violated_properties = cluster
+        .broken
+        .iter()
+        .filter_map(|name| Property::of_name(name))
+        .map(|property| property.title().to_owned());
     print_list("Violated", violated_properties.collect(), ", ");
 
-    let suspended_checks = describe_suspended_checks(cluster, names);
-    print_list("Suspended checks", suspended_checks.into_iter().collect(), "");
+    if let Some(suspended_checks) = describe_suspended_checks(cluster, names) {
+        out.push_indented(&suspended_checks);
+    }
 }

@@ -1,11 +1,13 @@
 //! Requests of clients, for a web page that draws them.
 
 use raft_consensus::types::NodeId;
+use raft_simulator::explain::story::SentenceTone;
 use raft_simulator::playground::{BarEnd, ClientBar};
 use serde::Serialize;
 
 use super::Millis;
 use crate::describe::request;
+use crate::state::frame::FrameInput;
 
 /// A request of a client.
 #[derive(Clone, Debug, Serialize)]
@@ -20,10 +22,13 @@ pub struct Request {
     pub state: &'static str,
     /// The result, in a few words.
     pub outcome: String,
+    /// The style of an answer.
+    #[serde(flatten)]
+    pub tone: SentenceTone,
 }
 
 impl Request {
-    pub(super) fn from_client_bar(bar: &ClientBar) -> Self {
+    pub(super) fn from_client_bar(bar: &ClientBar, frame: &FrameInput<'_>) -> Self {
         let latest_attempt_time = match bar.tries.last() {
             Some(&(time, _)) => time,
             None => bar.called,
@@ -40,6 +45,7 @@ impl Request {
                 BarEnd::Unknown(_) => "unanswered",
             },
             outcome: request::describe_outcome(bar),
+            tone: frame.choose_answer_tone(bar),
         }
     }
 }

@@ -61,7 +61,7 @@ struct PageCauseChain {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct PageCauseStep {
-    /// The position of the step's event in the trace.
+    /// The ID of the step's event.
     id: u64,
     at: Millis,
     text: String,
@@ -77,7 +77,7 @@ impl PageCauseChain {
         let convert_step = |step: &why::CauseStep| {
             let line = &story[step.line];
             PageCauseStep {
-                id: line.ordinal,
+                id: story.history().line_number_in_run(step.line),
                 at: line.at.into(),
                 text: step.text.clone(),
                 section: step.section.clone(),
@@ -96,11 +96,11 @@ impl PageCauseChain {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct PageStoryRow {
-    /// The position of the row's first event in the trace.
+    /// The ID of the row's first event.
     id: u64,
     /// One event can begin several rows. This is the index of this row among them.
     part: usize,
-    /// The position of the event that explains the row.
+    /// The ID of the event that explains the row.
     decided_by: u64,
     sentence: StyledSentence,
     /// Why the process that the row describes is stuck, or has gone wrong.
@@ -322,9 +322,9 @@ impl PageStoryRow {
         };
 
         Self {
-            id: row.head_line.ordinal,
+            id: history.line_number_in_run(row.first_line_index),
             part: row_index - history.count_begun_rows(row.first_line_index),
-            decided_by: story[deciding_line].ordinal,
+            decided_by: history.line_number_in_run(deciding_line),
             sentence: choose_longest_fitting(&row.sentence_variants_for_list(past_line_count), max_length),
             reason: None,
             weight: weight_name(row.weight(), &row.head_line),
@@ -340,9 +340,10 @@ impl PageStoryRow {
     fn from_event(input: &FrameInput<'_>, line_index: usize, past_line_count: usize) -> Self {
         let line = &input.story[line_index];
         let facts = input.story.line_facts(line_index);
+        let id = input.story.history().line_number_in_run(line_index);
         Self {
-            id: line.ordinal,
-            decided_by: line.ordinal,
+            id,
+            decided_by: id,
             sentence: choose_longest_fitting(&line_sentence_variants(line, facts), SINGLE_EVENT_LENGTH),
             reason: None,
             weight: weight_name(line.weight, line),

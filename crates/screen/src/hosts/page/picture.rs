@@ -540,7 +540,7 @@ fn describe_request_fate(bar: &ClientBar, status: Option<RequestStatus>) -> Word
 
     let word = status.styled_label().text;
     match (&bar.end, status) {
-        (BarEnd::Answered { .. }, RequestStatus::Lost) => {
+        (BarEnd::Answered { .. }, RequestStatus::Doomed | RequestStatus::Lost) => {
             Wordings::from([format!("{}, but {word}", request::describe_outcome(bar)), word])
         }
         // `committed` alone would look like an answer.

@@ -24,7 +24,8 @@ const MAX_TIMELINE_MARKS: usize = 60;
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Sentence {
-    /// The position of the event in the trace.
+    /// The number of the event among all lines of the run. Its position in the trace would not be
+    /// unique, because a violation shares that with the next event.
     pub id: u64,
     /// The time of the event.
     pub at: Millis,
@@ -41,7 +42,7 @@ pub struct Sentence {
 /// An explanation.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Reason {
-    /// The position of the explained event in the trace, like [`Sentence::id`].
+    /// The ID of the explained event, like [`Sentence::id`].
     pub id: Option<u64>,
     /// The thing that the user asked about, or the event.
     pub thing: String,
@@ -71,7 +72,7 @@ pub(super) fn collect_events_around_line(
     let end = past_end.saturating_add(MAX_EVENTS_AFTER);
     let events = story
         .shown(start..end)
-        .map(|line_index| Sentence::from_story_line(&story[line_index]))
+        .map(|line_index| Sentence::from_story_line(story, line_index))
         .collect();
 
     // The current event is the last one that has happened.
@@ -80,7 +81,9 @@ pub(super) fn collect_events_around_line(
 }
 
 impl Sentence {
-    fn from_story_line(line: &StoryLine) -> Self {
+    fn from_story_line(story: &Story, line_index: usize) -> Self {
+        let line = &story[line_index];
+
         // Prefer the long text if it fits, or if the short one is cut off.
         let long_text = strip_section_reference(&line.long);
         let uses_long_text = long_text.chars().count() <= MAX_HEADLINE_LENGTH || line.short.ends_with('…');
@@ -96,7 +99,7 @@ impl Sentence {
         };
 
         Self {
-            id: line.ordinal,
+            id: story.history().line_number_in_run(line_index),
             at: line.at.into(),
             headline: headline.to_owned(),
             more: details,
@@ -122,7 +125,7 @@ pub(super) fn explain_requested_or_current_event(
     input: &FrameInput<'_>,
     current_line: Option<usize>,
 ) -> Option<Reason> {
-    let explain_line = |line_index: usize| input.story.get(line_index).map(Reason::from_story_line);
+    let explain_line = |line_index: usize| Reason::from_story_line(input.story, line_index);
 
     match &input.view.overlay {
         // The user asked about an event.
@@ -155,14 +158,15 @@ impl Reason {
         self.otherwise.clone_from(&why.otherwise);
     }
 
-    fn from_story_line(line: &StoryLine) -> Self {
+    fn from_story_line(story: &Story, line_index: usize) -> Option<Self> {
+        let line = story.get(line_index)?;
         let mut reason = Self {
-            id: Some(line.ordinal),
+            id: Some(story.history().line_number_in_run(line_index)),
             sentence: line.long.clone(),
             ..Self::default()
         };
         reason.replace_details(&line.why);
-        reason
+        Some(reason)
     }
 }
 

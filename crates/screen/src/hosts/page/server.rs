@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{Configuration, Entry, LogIndex, NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::explain::format_entry_content;
@@ -49,6 +50,8 @@ pub struct Server {
     pub id: NodeId,
     /// The role.
     pub role: Role,
+    /// True if the server's files are damaged or missing. Its term, vote and log are then unknown.
+    pub is_unreadable: bool,
     /// The current term.
     pub current_term: u64,
     /// The candidate that the server has voted for in the current term.
@@ -89,6 +92,7 @@ pub struct Server {
 
 /// A configuration.
 #[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Members {
     /// The voters. In a joint configuration, the new ones.
     pub voters: BTreeSet<NodeId>,
@@ -96,14 +100,17 @@ pub struct Members {
     pub outgoing: Option<BTreeSet<NodeId>>,
     /// The learners.
     pub learners: BTreeSet<NodeId>,
+    /// True if half of the voters are enough, because the rule `majority` is off.
+    pub is_half_enough: bool,
 }
 
 impl Members {
-    pub(super) fn from_configuration(configuration: &Configuration) -> Self {
+    pub(super) fn from_configuration(configuration: &Configuration, threshold: Threshold) -> Self {
         Self {
             voters: configuration.voters.clone(),
             outgoing: configuration.outgoing.clone(),
             learners: configuration.learners.clone(),
+            is_half_enough: threshold == Threshold::Half,
         }
     }
 }
@@ -179,6 +186,7 @@ impl Server {
         Self {
             id: node.id,
             role: classify_role(node, cluster),
+            is_unreadable: node.has_unreadable_disk(),
             current_term: node.term.number(),
             voted_for: node.vote,
             votes,
@@ -196,7 +204,9 @@ impl Server {
             pending: find_leader_entry_awaiting_commit(node, frame),
             lease_end: active_lease_end.map(Millis::from),
             values,
-            members: cluster.configuration_of(node).map(Members::from_configuration),
+            members: cluster
+                .configuration_of(node)
+                .map(|members| Members::from_configuration(members, cluster.threshold())),
         }
     }
 }

@@ -64,7 +64,13 @@ fn stage_matches_cluster_at_every_frame_of_a_run() {
         lost_count += stage.lost.len();
 
         let current_event = stage.here.map(|index| stage.story[index].id);
-        let newest_event = keyboard.app.frame_input().story.last().map(|line| line.ordinal);
+        let newest_event = keyboard
+            .app
+            .frame_input()
+            .story
+            .history()
+            .run_line_count()
+            .checked_sub(1);
         assert_eq!(current_event, newest_event);
     }
     assert!(lost_count > 0, "the crash and the partition lose messages");
@@ -416,12 +422,7 @@ fn explanation_refers_to_its_event_by_id() {
         let stage = keyboard.press(keys).app.stage(None);
         let why = stage.why.unwrap();
         let event = stage.story.iter().find(|event| Some(event.id) == why.id).unwrap();
-        let line = keyboard
-            .app
-            .frame_input()
-            .story
-            .iter()
-            .find(|line| line.ordinal == event.id);
-        assert_eq!(why.sentence, line.unwrap().long);
+        let line = &keyboard.app.frame_input().story[usize::try_from(event.id).unwrap()];
+        assert_eq!(why.sentence, line.long);
     }
 }

@@ -1,16 +1,14 @@
 //! Texts about the whole cluster: its groups, its situation and its violation.
 
 use raft_simulator::check::Property;
-use raft_simulator::explain::story::{RowContent, StyledSentence};
-use raft_simulator::explain::{ClusterOutlook, UnsafeStep};
+use raft_simulator::explain::story::StyledSentence;
+use raft_simulator::explain::{ClusterOutlook, EventReason, ExplainedViolation};
 
-use crate::cluster::harm;
 use crate::cluster::session::Banner;
 use crate::describe::groups::{
     CutLink, PartitionGroup, build_partition_groups, find_cut_links_within_groups,
 };
 use crate::describe::situation;
-use crate::describe::why::subject;
 use crate::state::course::{Paragraph, ParagraphKind};
 use crate::state::frame::FrameInput;
 use crate::state::view::Pace;
@@ -110,37 +108,54 @@ impl<'a> FrameInput<'a> {
         Some(situation::describe_no_leader_reason(reason, self.story.names()))
     }
 
-    /// Describes the current safety violation, preferably by its harm to clients, e.g.
-    /// `A client has got a wrong answer.`
+    /// Describes the current safety violation, preferably by what a client loses, e.g.
+    /// `x=2 was confirmed, and the new leader S3 lacks it.`
     pub(crate) fn describe_visible_violation(&self) -> Option<String> {
         if let Some(panel) = &self.view.course {
             let is_harm = |paragraph: &&Paragraph| paragraph.kind == ParagraphKind::Harm;
             return Some(panel.paragraphs.iter().find(is_harm)?.text.clone());
         }
 
-        let violation = self.visible_violation()?;
-        match self.describe_violation_harm() {
-            Some(harm) => Some(format!("{harm}.")),
-            None => Some(format!("Violated: {}.", violation.property)),
+        let banner = self.visible_violation()?;
+        match self.describe_client_loss(banner) {
+            Some(loss) => Some(format!("{loss}.")),
+            None => Some(format!("Violated: {}.", banner.property)),
         }
     }
 
-    /// Describes the unsafe step that a disabled rule allowed, and that led to the violation.
-    /// Returns `None` if there is no violation, or no specific description of the step.
-    pub(crate) fn describe_unsafe_step(&self) -> Option<String> {
-        let row = subject::find_last_violation_row(self.story, self.past_line_count())?;
-        let RowContent::Violation(violation) = self.story.rows().all()[row].latest_content() else {
-            return None;
-        };
+    /// Returns the index of the Story line that reports a violation, with the violation's explanation.
+    pub(crate) fn find_violation_line(&self, banner: &Banner) -> Option<(usize, &'a ExplainedViolation)> {
+        let story = self.story;
+        let newest_first = (0..story.len()).rev();
+        newest_first
+            .take_while(|line| story[*line].at >= banner.at)
+            .find_map(|line| match story.line_facts(line).cause.reason.as_deref() {
+                Some(EventReason::Violation(violation)) if violation.title == banner.property => {
+                    Some((line, violation))
+                }
+                _ => None,
+            })
+    }
 
-        match violation.unsafe_step.as_ref()? {
-            UnsafeStep::Other(_) => None,
-            step => Some(step.describe_step(self.story.names())),
+    /// Describes what a client loses by a violation. Returns `None` if only the check describes it.
+    pub(crate) fn describe_client_loss(&self, banner: &Banner) -> Option<&'a str> {
+        let (_, violation) = self.find_violation_line(banner)?;
+        Some(violation.loss.as_ref()?.longest())
+    }
+
+    /// Returns what follows the name of a violated property: the step that a disabled rule has
+    /// allowed, or the check's sentence if there is no sentence about a client's loss.
+    pub(crate) fn describe_violation_further(&self, banner: &Banner) -> Option<String> {
+        match self.find_violation_line(banner) {
+            Some((_, violation)) if violation.loss.is_some() => {
+                violation.describe_step_behind_harm(self.story.names())
+            }
+            Some(_) | None => Some(self.format_violation_detail(banner)),
         }
     }
 
     /// Returns the detail text of a violation, with the servers' custom names.
-    pub(crate) fn format_violation_detail(&self, violation: &Banner) -> String {
+    fn format_violation_detail(&self, violation: &Banner) -> String {
         let property = Property::ALL
             .iter()
             .find(|property| property.title() == violation.property);
@@ -151,17 +166,5 @@ impl<'a> FrameInput<'a> {
                 .format_violation_detail(property, &violation.detail),
             None => violation.detail.clone(),
         }
-    }
-
-    /// Describes how the current violation harms clients, e.g. `A client has got a wrong answer`.
-    /// Returns `None` unless a rule is disabled.
-    pub(crate) fn describe_violation_harm(&self) -> Option<&'static str> {
-        let keeps_all_rules = self.cluster.settings.rules.broken().next().is_none();
-        if keeps_all_rules {
-            return None;
-        }
-
-        let violation = self.view.violation.as_ref()?;
-        harm::describe_harm_by_title(&violation.property)
     }
 }

@@ -1,9 +1,8 @@
 //! Texts about client requests in the picture.
 
 use raft_consensus::types::{LogPosition, NodeId};
-use raft_simulator::check::Property;
-use raft_simulator::explain::story::{RequestStatus, TrackedRequest};
-use raft_simulator::playground::{BarEnd, ClientBar, NodeView};
+use raft_simulator::explain::story::{RequestStatus, SentenceTone, TrackedRequest};
+use raft_simulator::playground::{AnswerVerdict, BarEnd, ClientBar, NodeView};
 
 use crate::describe::request;
 use crate::describe::verdict::HiddenFactRemark;
@@ -65,9 +64,9 @@ impl<'a> FrameInput<'a> {
     /// Returns why the answer to a request is wrong, e.g. `old` for a stale read. Returns `None` if
     /// the request has no answer, or if the answer is not known to be wrong.
     pub(crate) fn wrong_answer_reason(&self, request: &ClientBar) -> Option<&'a str> {
-        let BarEnd::Answered { at: answer_time, .. } = request.end else {
+        if !matches!(request.end, BarEnd::Answered { .. }) {
             return None;
-        };
+        }
 
         // The course lists the wrong answers by the labels of their requests.
         if let Some(panel) = &self.view.course {
@@ -88,14 +87,25 @@ impl<'a> FrameInput<'a> {
             return Some(mistake.as_str());
         }
 
-        // Otherwise, only a read that caused the current violation is known to be wrong.
-        let violation = self.view.violation.as_ref()?;
-        let is_read = request.way.is_some();
-        let is_stale_read_violation = violation.property == Property::ReadsSeeAcknowledged.title();
-        if is_read && is_stale_read_violation && violation.at == answer_time {
-            Some("old")
+        // A note can ask whether the answer is right.
+        if self.view.notes.ask() {
+            return None;
+        }
+        request.verdict.name_mistake()
+    }
+
+    /// Returns the style of the answer to a request. Only an answer that is known to be right is a
+    /// success, and the confirmation of a lost write is none.
+    pub(crate) fn choose_answer_tone(&self, request: &ClientBar) -> SentenceTone {
+        let write_status = self.find_tracked_write(request).map(TrackedRequest::status);
+        let is_write_lost = matches!(write_status, Some(RequestStatus::Doomed | RequestStatus::Lost));
+
+        if self.wrong_answer_reason(request).is_some() || (is_write_lost && self.may_reveal_hidden_facts()) {
+            SentenceTone::Bad
+        } else if is_write_lost || request.verdict != AnswerVerdict::Right {
+            SentenceTone::Plain
         } else {
-            None
+            SentenceTone::Good
         }
     }
 

@@ -82,7 +82,7 @@ fn describe_missing_snapshot(snapshot: Option<LogIndex>) -> String {
 
 /// Advice if a disk has lost data that its server acknowledged. Starting the server with an empty
 /// log or an old copy of its files could lose committed entries.
-pub(crate) const LOST: &str = "remove this server from the cluster, and add a new one under a new id";
+pub const LOST: &str = "remove this server from the cluster, and add a new one under a new id";
 
 /// Reason why a log can't be opened. The files are unchanged. The text says what to do.
 #[derive(Debug, thiserror::Error)]

@@ -140,7 +140,7 @@ fn an_answer_equals_that_of_a_replay() {
     breaks(
         replayed(&mut scene, Some(&wrong)),
         Property::ClientsSeeOneLog,
-        "S3 answered `x+=1` with `2`, but a replay of the committed entries up to 2 gives `3`. If \
+        "S3 computed `2` for `x+=1`, but a replay of the committed entries up to 2 gives `3`. If \
          the state machine is yours, its `apply` may not be deterministic, or its snapshots may lack a part of \
          the state",
     );

@@ -364,6 +364,7 @@ impl UnsafeStepTracker {
             property,
             title,
             detail,
+            loss: None,
             rule: blamed_rule.map(|blamed| context.memory.find_broken_part_of_rule(blamed.rule)),
             lost_disks,
             disputed_entries,

@@ -26,9 +26,10 @@ use raft_server::machine::{Execution, Inspect, KeyValue};
 use raft_server::node::ClientAnswer;
 
 use super::*;
+use crate::check::{Property, Violation};
 use crate::explain::words::{LONG_WIDTH, SHORT_WIDTH};
 use crate::playground::any::{any_command, any_node};
-use crate::playground::{Command, Loss, Mark, MessageId, Stop, Weight};
+use crate::playground::{AnswerVerdict, Command, Loss, Mark, MessageId, Stop, Weight};
 
 fn node(number: u64) -> NodeId {
     NodeId::new(number)

@@ -83,7 +83,7 @@ impl StoryRow {
         let StoryLine { at, node, .. } = self.head_line;
         match self.content_after(line_count) {
             RowContent::Violation(violation) => (violation.at, None),
-            RowContent::Repair(repair) => (at.max(repair.done_at.unwrap_or_default()), node),
+            RowContent::Repair(repair) => (repair.done_at.unwrap_or(at), node),
             content => content
                 .winner()
                 .map_or((at, node), |winner| (winner.at, Some(winner.id))),

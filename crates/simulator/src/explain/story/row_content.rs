@@ -13,7 +13,7 @@ use crate::explain::cause::{
 use crate::explain::line_facts::{
     LabelledEntryRange, LabelledLogEntry, LifelineServerState, RequestAnswer, RequestContent,
 };
-use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
+use crate::playground::{AnswerVerdict, Command, DiskFault, DiskSettings, LinkSettings};
 
 /// The state of a row of the Story at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -160,6 +160,8 @@ pub struct TrackedRequest {
     pub(super) full_command: Option<String>,
     /// The answer that the client has received.
     pub answer: Option<RequestAnswer>,
+    /// Whether that answer is right.
+    pub verdict: AnswerVerdict,
     /// The request's log entry. A read has none.
     pub entry: Option<LabelledLogEntry>,
     /// The servers that have the entry on disk.
@@ -227,9 +229,9 @@ pub enum RequestStatus {
     Done,
     /// The request's entry is committed.
     Committed,
-    /// The request's entry can never be committed, but some server still has it.
+    /// Another entry is committed in place of the request's entry, but some server still has it.
     Doomed,
-    /// The request's entry is gone.
+    /// No voter has the request's entry any more.
     Lost,
 }
 
@@ -279,8 +281,11 @@ impl TrackedRequest {
     /// Returns the request's status, which follows from the fate of its entry and from its answer.
     pub fn status(&self) -> RequestStatus {
         match (self.fate, &self.answer) {
-            // A confirmed write is lost as soon as the cluster goes on without it.
-            (EntryFate::Lost, _) | (EntryFate::Doomed, Some(RequestAnswer::Done(_))) => RequestStatus::Lost,
+            (EntryFate::Lost, _) => RequestStatus::Lost,
+            // A removed server can keep its copy of a confirmed write forever.
+            (EntryFate::Doomed, Some(RequestAnswer::Done(_))) if self.voters_with_copy().next().is_none() => {
+                RequestStatus::Lost
+            }
             (EntryFate::Doomed, _) => RequestStatus::Doomed,
             // A session can refuse a command whose entry is committed, so a refusal comes first.
             (_, Some(RequestAnswer::Refused)) => RequestStatus::Refused,
@@ -323,7 +328,8 @@ pub struct LogRepairSummary {
     pub deleted: LabelledEntryRange,
     /// True if the follower has installed a snapshot.
     pub has_snapshot: bool,
-    /// If the follower has caught up, the time at which the missing entries reached it.
+    /// If the follower has caught up, the time that its row reports. That is when the missing
+    /// entries reached it, unless another repair had begun by then.
     pub done_at: Option<VirtualTime>,
 }
 
@@ -335,6 +341,11 @@ impl RowContent {
             Self::Results(requests) => requests,
             _ => &[],
         }
+    }
+
+    /// True if the row is a violation that a client can notice.
+    pub fn is_harm(&self) -> bool {
+        matches!(self, Self::Violation(violation) if violation.client_visible_harm().is_some())
     }
 
     /// Returns the winner if the row is an election that has one.

@@ -2,9 +2,9 @@
 //!
 //! A line finds its row by an identity: a candidate, a request ID, or an entry's index and term.
 //!
-//! **Invariant: a row is true at its position in the Story.** A command, a failure, and a change of
-//! the leaders or the members close all rows above them, and a closed row never changes. So a
-//! result never appears above its cause. A result that arrives later gets a new row.
+//! **Invariant: a row is true at its position in the Story.** A command, a failure, a harm, and a
+//! change of the leaders or the members close all rows above them, and a closed row never changes.
+//! So a result never appears above its cause. A result that arrives later gets a new row.
 //!
 //! A row's *number* counts all earlier rows, including the removed ones, so it stays the same while
 //! the row is open. Its *index* is its position in [`StoryRows::all`]. The `record_*` methods apply
@@ -25,6 +25,7 @@ use std::sync::Arc;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
 use self::requests::TrackedRequests;
+use self::violations::Damage;
 use super::row::StoryRow;
 use super::row_content::{RowContent, RowEventKind, command_verb_and_server, is_repair};
 use super::{StoryLine, Weight};
@@ -83,6 +84,8 @@ pub struct StoryRows {
     /// The state of the servers before the incoming line.
     lifelines: Arc<[LifelineServerState]>,
     mergeable: MergeableStoryRows,
+    /// The damage of the latest harm that has a row. Each such harm is worse than the one before.
+    worst_harm: Option<Damage>,
 
     /// The row of each candidate's latest election.
     election_row_by_candidate: BTreeMap<NodeId, usize>,
@@ -152,6 +155,7 @@ impl StoryRows {
     pub fn add_line(&mut self, line: &StoryLine, facts: &LineFacts) -> usize {
         let incoming = IncomingStoryLine { line, facts };
         let old_row_count = self.total_row_count();
+        let harm_row_index = self.find_row_of_causing_harm(incoming);
 
         self.close_rows_ended_by(incoming);
         if line.weight == Weight::Act {
@@ -185,16 +189,17 @@ impl StoryRows {
         } else {
             self.row_if_open(related_row).unwrap_or(last_row)
         };
+
+        // The consequence of a harm is the exception. It adds nothing to the rows around it.
+        let row_index = harm_row_index.unwrap_or(row_number.saturating_sub(self.removed_count));
         if !self.discards_history {
-            self.rows[row_number - self.removed_count]
-                .line_indices
-                .push(self.line_count);
+            self.rows[row_index].line_indices.push(self.line_count);
         }
         self.update_last_row_lifelines(incoming);
 
         self.lifelines = Arc::clone(&facts.lifelines);
         self.line_count += 1;
-        row_number.saturating_sub(self.removed_count)
+        row_index
     }
 
     /// Returns the number of rows, including the removed ones.

@@ -14,7 +14,7 @@ use super::row_content::{
     ElectionSummary, ElectionWinner, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent,
     RowEventKind, WorkloadSummary, command_verb_and_server, describe_repair,
 };
-use crate::explain::cause::ExplainedViolation;
+use crate::explain::cause::{ExplainedViolation, UnsafeStep};
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
 use crate::explain::phrases::{format_count, join_with_and};
 use crate::explain::wordings::Wordings;
@@ -145,10 +145,11 @@ impl StoryRow {
         let names = &*self.names;
         match self.content_after(line_count) {
             RowContent::Election(election) => explain_election_problem(election, names),
-            RowContent::Violation(violation) => match &violation.unsafe_step {
-                Some(unsafe_step) if !violation.is_side_effect => Some(unsafe_step.describe_step(names)),
-                Some(_) | None => Some(violation.detail.clone()),
-            },
+            RowContent::Violation(violation) => Some(match violation.describe_step_behind_harm(names) {
+                Some(unsafe_step) => unsafe_step,
+                None if violation.loss.is_some() => format!("Violated: {}", violation.title),
+                None => violation.detail.clone(),
+            }),
             RowContent::Actions(commands) => self.suggest_partition_keeping_earlier_cut(commands, colon),
             RowContent::Event(RowEventKind::NewServer(id), _) => {
                 let mut other_servers = self.lifelines.iter().filter(|server| server.id != *id);
@@ -213,11 +214,7 @@ impl StoryRow {
         // A violation is followed by whole sentences about the step and the rule that led to it.
         if let RowContent::Violation(violation) = self.latest_content() {
             let mut sentences = vec![longest_text];
-            if let Some(unsafe_step) = &violation.unsafe_step
-                && !violation.is_side_effect
-            {
-                sentences.push(unsafe_step.describe_step(&self.names));
-            }
+            sentences.extend(violation.describe_step_behind_harm(&self.names));
             if let Some(rule) = violation.rule {
                 sentences.push(format!("The rule {rule} was off"));
             }
@@ -227,6 +224,19 @@ impl StoryRow {
         match self.explain_problem(usize::MAX, "") {
             Some(reason) => format!("{longest_text} ({reason})"),
             None => longest_text,
+        }
+    }
+}
+
+impl ExplainedViolation {
+    /// Describes the step that a disabled rule has allowed, e.g. `S2 voted twice in term 3`.
+    ///
+    /// Returns `None` for a side effect, and if only a check's sentence describes the step.
+    pub fn describe_step_behind_harm(&self, names: &ServerNames) -> Option<String> {
+        match self.unsafe_step.as_ref()? {
+            UnsafeStep::Other(_) => None,
+            _ if self.is_side_effect => None,
+            step => Some(step.describe_step(names)),
         }
     }
 }
@@ -386,13 +396,18 @@ fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Wordin
     ])
 }
 
-/// Describes a violation. The shortest is e.g. `Violated: Leader Completeness`.
+/// Describes a violation by what a client loses, or else by the check's sentence.
 fn describe_violation(violation: &ExplainedViolation) -> Wordings {
     let ExplainedViolation { title, detail, .. } = violation;
+    if let Some(loss) = &violation.loss {
+        let mut wordings = loss.clone();
+        wordings.push_front(format!("{}. Violated: {title}", loss.longest()));
+        return wordings;
+    }
+
     if violation.is_side_effect {
         return Wordings::from([
-            format!("Violated, but no harm yet: {title}. {detail}"),
-            "An unsafe step, but no harm yet".to_owned(),
+            format!("An unsafe step: {title}. {detail}"),
             "An unsafe step".to_owned(),
         ]);
     }

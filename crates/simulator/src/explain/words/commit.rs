@@ -37,7 +37,9 @@ pub(crate) fn describe_leader_commit(
 
     let draft = if let Some((old_copies, old_voters)) = old_voter_counts {
         let counts = format!("{old_copies} of {old_voters} old and {copies} of {voters} new voters");
-        LineDraft::new_milestone(leader, format!("{leader} commits {short_range}: 2 majorities"))
+        let has_majorities = 2 * old_copies > old_voters && 2 * copies > voters;
+        let summary = if has_majorities { "2 majorities" } else { "unsafe" };
+        LineDraft::new_milestone(leader, format!("{leader} commits {short_range}: {summary}"))
             .with_long_form(format!(
                 "{leader} commits {long_range}: {counts} have {pronoun} (§6)"
             ))

@@ -109,9 +109,14 @@ fn describe_election_after_pre_vote(
     term: Term,
     last_entry: LogPosition,
 ) -> LineDraft {
+    let amount = if memory.keeps_rule(Rule::Majority) {
+        "a majority of"
+    } else {
+        "enough"
+    };
     let draft = LineDraft::new_step(candidate, format!("{candidate} is a candidate, term {term}"))
         .with_long_form(format!(
-            "{candidate} has a majority of pre-votes, and is now a candidate in term {term}"
+            "{candidate} has {amount} pre-votes, and is now a candidate in term {term}"
         ))
         .with_reason(
             "After a majority of pre-votes, a server starts an election",

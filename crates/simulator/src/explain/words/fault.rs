@@ -8,13 +8,14 @@ use raft_server::machine::{plain, readable};
 
 use super::line_draft::LineDraft;
 use super::naming::{self, format_log_range, format_range_briefly};
-use super::{gossip, manual_delivery};
-use crate::check::Property;
+use super::{gossip, loss, manual_delivery};
+use crate::check::{Property, Violation};
 use crate::explain::faults::FaultKind;
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
+use crate::playground::world::strip_operator_advice;
 use crate::playground::{Loss, RecordedPrint, Stop};
 
 /// Describes a server's first start or a restart: `S2 restarts: term 3, last entry 7`.
@@ -82,7 +83,7 @@ pub(crate) fn describe_server_stop(
             memory, wording, server, *first, *last,
         )),
         Stop::Failed { reason } => {
-            let reason = readable(reason.as_bytes());
+            let reason = readable(strip_operator_advice(reason).as_bytes());
             let has_faulty_disk = memory
                 .faults
                 .find_active(&FaultKind::BrokenDisk(server.id))
@@ -307,31 +308,29 @@ pub(crate) fn describe_program_output(node: ServerName<'_>, text: &str) -> LineD
     LineDraft::new_step(node, format!("{node} prints: {}", plain(text)))
 }
 
-/// Describes a violated guarantee: `Violated: `, followed by the property's title.
+/// Describes a violated guarantee: what a client loses, the property's title, and the check's sentence.
 pub(crate) fn describe_violation(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    property_name: &str,
-    detail: &str,
+    violation: &Violation,
 ) -> LineDraft {
-    let property = Property::of_name(property_name);
-    let title = match property {
-        Some(property) => property.title().to_owned(),
-        None => readable(property_name.as_bytes()),
-    };
-
-    let mut detail = strip_property_prefix(&plain(detail), property_name).to_owned();
-    if let Some(property) = property {
-        detail = wording.names.format_violation_detail(property, &detail);
-    }
+    let property = Some(violation.property);
+    let mut detail = wording
+        .names
+        .format_violation_detail(violation.property, &plain(&violation.detail));
 
     // The check counts one vote per voter and term, but the leader has counted all that it got.
     if property == Some(Property::ElectedByMajority) && memory.keeps_rule(Rule::Majority) {
         detail.push_str(", not counting second votes");
     }
 
-    let draft = LineDraft::new_violation(format!("Violated: {title}"))
-        .with_long_form(format!("Violated: {title}. {detail}"))
+    let violated = format!("Violated: {}", violation.property.title());
+    let long = match loss::describe_client_loss(memory, wording, violation) {
+        Some(loss) => format!("{}. {violated}. {detail}", loss.longest()),
+        None => format!("{violated}. {detail}"),
+    };
+    let draft = LineDraft::new_violation(violated)
+        .with_long_form(long)
         .with_fact(detail);
 
     // A bug in a custom state machine can violate these properties even if Raft works correctly.
@@ -354,14 +353,6 @@ pub(crate) fn describe_violation(
     match property {
         Some(property) => draft.with_reason(property.sentence(), property.section()),
         None => draft.with_reason("This holds at every moment", "Figure 3"),
-    }
-}
-
-/// Removes a leading `<property name> (<section>): ` from the detail of a violation, if it has one.
-fn strip_property_prefix<'a>(detail: &'a str, property_name: &str) -> &'a str {
-    match detail.split_once("): ") {
-        Some((prefix, remainder)) if prefix.starts_with(property_name) => remainder,
-        Some(_) | None => detail,
     }
 }
 

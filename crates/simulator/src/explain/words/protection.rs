@@ -178,7 +178,7 @@ pub(crate) fn explain_election_blocker(server: ServerName<'_>, blocker: Quiet) -
             format_nanos(ago_nanos),
             format_nanos(promise_nanos)
         ),
-        Quiet::Leads => format!("{server} is the leader, and has recently heard from a majority"),
+        Quiet::Leads => format!("{server} is the leader, and has recently heard from enough voters"),
         Quiet::NoVoter => format!("{server} is not a voter in its configuration"),
         Quiet::NoTermLeft => format!("{server} is in the highest possible term"),
         Quiet::Installing => format!("{server}'s snapshot is not on its disk yet"),

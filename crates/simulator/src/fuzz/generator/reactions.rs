@@ -48,7 +48,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             | TraceEvent::SnapshotBegun { .. }
             | TraceEvent::SnapshotFailed { .. }
             | TraceEvent::Applied { .. }
-            | TraceEvent::Violated { .. }
+            | TraceEvent::Violated(_)
             | TraceEvent::Compared { .. }
             | TraceEvent::Printed { .. }
             | TraceEvent::ClientAsked(_)

@@ -17,7 +17,7 @@ use raft_server::node::ClientAnswer;
 
 use super::super::cluster_view::{ClusterView, MessageView, NodeView};
 use super::super::command::CommandError;
-use super::{FrozenNodeEvent, World};
+use super::{AnswerVerdict, FrozenNodeEvent, World};
 
 /// Client requests and their answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -68,6 +68,8 @@ pub struct Call {
     latest_attempt: Option<ProposalId>,
     /// Time and content of the reply to that attempt.
     pub(in crate::playground) latest_reply: Option<(VirtualTime, ClientAnswer)>,
+    /// The verdict on the latest answer that was not right.
+    pub(in crate::playground) verdict: AnswerVerdict,
     /// Number of attempts without an answer.
     pending_attempts: u32,
     /// True if the outcome of an attempt can never be known.
@@ -122,6 +124,7 @@ impl Call {
             answer: None,
             latest_attempt: None,
             latest_reply: None,
+            verdict: AnswerVerdict::Right,
             pending_attempts: 0,
             is_lost: false,
             is_serial_reused: false,
@@ -151,6 +154,14 @@ impl Call {
             self.ended
         } else {
             None
+        }
+    }
+
+    /// True if a retry has got another answer than an earlier attempt.
+    pub(super) fn has_contradicting_answers(&self) -> bool {
+        match (&self.answer, &self.latest_reply) {
+            (Some((_, first)), Some((_, ClientAnswer::Done { answer, .. }))) => answer != first,
+            _ => false,
         }
     }
 
@@ -256,18 +267,29 @@ impl Calls {
         self.pending.insert(id, position);
     }
 
-    /// Records the answer to a request.
-    pub(super) fn record_answer(&mut self, id: ProposalId, at: VirtualTime, answer: &ClientAnswer) {
+    /// Records the answer to a request, and returns the request's position in `calls`.
+    pub(super) fn record_answer(
+        &mut self,
+        id: ProposalId,
+        at: VirtualTime,
+        answer: &ClientAnswer,
+    ) -> Option<usize> {
         if let Some(call) = self.inherited.get_mut(&id)
             && call.pending_attempts > 0
         {
             call.finish_attempt(id, at, answer);
         }
 
-        let position = self.pending.remove(&id);
-        if let Some(call) = position.and_then(|position| self.calls.get_mut(position)) {
-            self.change_count += 1;
-            call.finish_attempt(id, at, answer);
+        let position = self.pending.remove(&id)?;
+        self.calls.get_mut(position)?.finish_attempt(id, at, answer);
+        self.change_count += 1;
+        Some(position)
+    }
+
+    /// Records the verdict on an answer to the request at `position` in `calls`.
+    pub(super) fn record_verdict(&mut self, position: usize, verdict: AnswerVerdict) {
+        if let Some(call) = self.calls.get_mut(position) {
+            call.verdict = verdict;
         }
     }
 }

@@ -391,6 +391,11 @@ impl SafetyChecks {
         self.checker.acknowledged()
     }
 
+    /// Returns the index that a pending read must see.
+    pub(super) fn index_needed_by_read(&self, read: ProposalId) -> Option<LogIndex> {
+        self.checker.index_needed_by_read(read)
+    }
+
     /// Lets a pending read be answered from any state.
     pub(super) fn exempt_read(&mut self, read: ProposalId) {
         self.checker.exempt_read(read);

@@ -181,33 +181,18 @@ impl<M: Inspect + Default> World<M> {
         proposal: ProposalId,
         answer: ClientAnswer,
     ) {
-        // A follower often lags by entries that don't concern its read. That is no violation.
-        let acknowledged = self.checks.acknowledged();
-        if self
-            .reference_machine
-            .is_current_local_read(node, proposal, &answer, acknowledged)
-        {
-            self.checks.exempt_read(proposal);
-        }
-
-        self.checks.on_answer(node, proposal, &answer);
-        let comparison = self
-            .reference_machine
-            .compare_read_answer(node, proposal, &answer);
-        self.checks.on_answer_compared(node, comparison);
+        let verdict = self.judge_answer(node, proposal, &answer);
         if let Some(audit) = &mut self.audit {
             audit.check_answer(node, proposal, &answer);
         }
 
         self.clients.record_answer(proposal, &answer);
         self.requests.count_answer(&answer);
-        if let Some(calls) = &mut self.calls {
-            calls.record_answer(proposal, self.now, &answer);
-        }
         self.record(TraceEvent::Answered {
             node,
             proposal,
             answer,
+            verdict,
         });
     }
 

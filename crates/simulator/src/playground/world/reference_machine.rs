@@ -404,6 +404,37 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         })
     }
 
+    /// Returns the last entry after `applied` and up to `needed` that changes the answer to a pending
+    /// read. Returns `None` if none does, or if these states are too old or unknown.
+    pub(super) fn find_last_change_of_read(
+        &mut self,
+        node: NodeId,
+        read: ProposalId,
+        applied: LogIndex,
+        needed: LogIndex,
+    ) -> Option<LogIndex> {
+        let query = self.pending_reads.get(&read)?.clone();
+        let mut answer_at = |index| {
+            Some(
+                self.replay_node_to_index(node, index)?
+                    .machine
+                    .machine()
+                    .query(&query),
+            )
+        };
+
+        let mut last_change = None;
+        let mut previous_answer = answer_at(applied)?;
+        for index in (applied.next().number()..=needed.number()).map(LogIndex::new) {
+            let answer = answer_at(index)?;
+            if answer != previous_answer {
+                last_change = Some(index);
+            }
+            previous_answer = answer;
+        }
+        last_change
+    }
+
     /// Compares the answer to a read with the replay. Returns `None` for other answers, and if the
     /// state is too old or unknown.
     pub(super) fn compare_read_answer(

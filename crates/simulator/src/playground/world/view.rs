@@ -4,6 +4,7 @@ use raft_consensus::Persistent;
 use raft_consensus::types::{LocalTime, LogIndex, NodeId};
 use raft_server::machine::{Inspect, SessionTable};
 use raft_server::node;
+use raft_server::storage::wal::LOST;
 
 use super::super::cluster_view::{
     ClusterView, Condition, DiskView, MessageView, NodeView, RoleView, SnapshotView, TimerView,
@@ -219,6 +220,7 @@ fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
         Ok(_) => server.failure.clone(),
         Err(error) => Some(server.describe_unreadable_disk(error)),
     };
+    let is_unreadable = recovered.is_err();
     let persistent = recovered.map(|recovered| node::recovered_state(&server.settings, recovered));
     let Persistent {
         metadata,
@@ -245,9 +247,23 @@ fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
         clock: server.clock,
         routes: stopped.routes.clone(),
         backlog: 0,
-        failure,
+        failure: failure.map(|reason| strip_operator_advice(&reason).to_owned()),
         disk: DiskView::from_disk(&stopped.disk),
-        unknown: Unknown::default(),
+        unknown: Unknown {
+            term: is_unreadable,
+            vote: is_unreadable,
+            log: is_unreadable,
+            ..Unknown::default()
+        },
         unreachable: None,
+    }
+}
+
+/// Returns the reason why a server has failed, without the advice for the operator of a real server.
+/// The advice stays in the trace, because it is part of the hash.
+pub(crate) fn strip_operator_advice(reason: &str) -> &str {
+    match reason.strip_suffix(LOST) {
+        Some(cause) => cause.trim_end_matches([';', ' ']),
+        None => reason,
     }
 }

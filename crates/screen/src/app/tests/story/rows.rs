@@ -202,7 +202,7 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
             "You make all servers time out",
             "S3 wins term 2, but a server voted twice",
             "S4 wins term 2",
-            "Violated: Election Safety",
+            "Term 2 has two leaders, S3 and S4",
             "S3 voted for both itself and S4 in",
             "term 2"
         ]
@@ -212,4 +212,27 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
         screen.contains("by S1 S4") && screen.contains("by S2 S3"),
         "{screen}"
     );
+}
+
+#[test]
+fn a_wiped_server_catches_up_after_its_leader_has_noticed_the_loss() {
+    let mut keyboard = play_spaced_commands(&["x=1", "wipe 1"]);
+    let rows = render_story_rows(&mut keyboard);
+    assert_eq!(
+        rows[rows.len() - 3..],
+        [
+            "S1 is behind the leader",
+            "S1 lost acknowledged entries",
+            "S1 catches up"
+        ]
+    );
+}
+
+#[test]
+fn halves_are_enough_but_no_majority_while_that_rule_is_off() {
+    let mut keyboard = Keyboard::with_leader(4, 42);
+    keyboard.run_commands(&["break majority", "partition 1,2|3,4"]);
+    let screen = render_screen(&mut keyboard, 120, 36);
+    assert_eq!(screen.matches("2 of 4: enough").count(), 2, "{screen}");
+    assert!(!screen.contains("a majority"), "{screen}");
 }

@@ -409,8 +409,23 @@ fn any_world_event() -> impl Strategy<Value = TraceEvent> {
             node,
             proposal: ProposalId::new(1),
             answer,
+            verdict: AnswerVerdict::Right,
         }),
-        (".{0,80}", ".{0,80}").prop_map(|(property, detail)| TraceEvent::Violated { property, detail }),
+        (
+            proptest::sample::select(Property::ALL),
+            ".{0,80}",
+            any_node(),
+            any_position()
+        )
+            .prop_map(
+                |(property, detail, node, position)| TraceEvent::Violated(Violation {
+                    property,
+                    detail,
+                    nodes: vec![node, node],
+                    terms: vec![position.term],
+                    indices: vec![position.index],
+                })
+            ),
     ]
 }
 

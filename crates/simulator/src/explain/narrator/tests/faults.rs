@@ -195,15 +195,19 @@ fn reports_cut_link_only_once_until_healed() {
 
 #[test]
 fn violation_line_names_property_and_section() {
-    let lines = narrate_events(vec![TraceEvent::Violated {
-        property: "LeaderCompleteness".to_owned(),
-        detail: "LeaderCompleteness (§5.4, Figure 3): S5 leads term 5 without entry 2".to_owned(),
-    }]);
+    let lines = narrate_events(vec![TraceEvent::Violated(Violation {
+        property: Property::LeaderCompleteness,
+        detail: "S5 leads term 5 without entry 2".to_owned(),
+        nodes: vec![NodeId::new(5)],
+        terms: vec![Term::new(5)],
+        indices: vec![LogIndex::new(2)],
+    })]);
     assert_eq!(lines[0].mark, Some(Mark::Violation));
     assert_eq!(lines[0].short, "Violated: Leader Completeness");
     assert_eq!(
         lines[0].long,
-        "Violated: Leader Completeness. S5 leads term 5 without entry 2"
+        "Entry 2 was committed, and the new leader S5 lacks it. Violated: Leader Completeness. S5 leads \
+         term 5 without entry 2"
     );
     assert_eq!(lines[0].why.section, "§5.4, Figure 3");
     assert!(lines[0].why.rule.contains("all later terms"));

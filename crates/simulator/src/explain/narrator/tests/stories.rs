@@ -80,6 +80,7 @@ fn narrates_proposal_from_command_to_answer() {
                 index: index(6),
                 answer: Bytes::from_static(b"ok"),
             },
+            verdict: AnswerVerdict::Right,
         },
     ];
 

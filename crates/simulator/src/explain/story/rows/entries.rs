@@ -15,7 +15,7 @@ use crate::explain::line_facts::{
 use crate::explain::story::row_content::{
     EntriesWithoutRequests, EntryFate, RequestStoryLineIds, RowContent, TrackedRequest, WorkloadSummary,
 };
-use crate::playground::{Command, Mark};
+use crate::playground::{AnswerVerdict, Command, Mark};
 
 /// Maximum number of entries whose later lines find their row. It is more than the narrator remembers.
 const ENTRIES_MAX: usize = 4096;
@@ -50,6 +50,7 @@ impl StoryRows {
             content: content.clone(),
             full_command,
             answer: None,
+            verdict: AnswerVerdict::Right,
             entry: None,
             holders: BTreeSet::new(),
             members: self.requests.newest_configuration(),
@@ -135,7 +136,8 @@ impl StoryRows {
             Some(EventReason::Refusal(reason)) => Some(reason.as_str()),
             _ => None,
         };
-        self.requests.set_answer(*id, answer, refusal);
+        self.requests
+            .set_answer(*id, answer, incoming.facts.verdict, refusal);
     }
 
     /// Updates the unfinished writes of a server that stops or thaws with the incoming line.
@@ -208,6 +210,9 @@ impl StoryRows {
     ) -> usize {
         let entry_key = to_entry_key(entry.position);
         self.requests.update_configuration(entry.position.term, members);
+        if matches!(purpose, AppendPurpose::Members(_)) {
+            self.requests.update_voters_of_committed(leader, members);
+        }
 
         let cause_row = match purpose {
             AppendPurpose::Election => self.election_row_by_candidate.get(&leader).copied(),

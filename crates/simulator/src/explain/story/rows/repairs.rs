@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::types::{LogIndex, LogPosition, NodeId};
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, VirtualTime};
 
 use super::{IncomingStoryLine, StoryRows};
 use crate::explain::line_facts::{LabelledEntryRange, LifelineRole};
+use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{LogRepairSummary, RowContent};
 
 impl StoryRows {
@@ -41,10 +42,72 @@ impl StoryRows {
         self.requests.add_copies(server, entries);
 
         if is_caught_up && let Some(&arrival_time) = self.lagging_followers.get(&server) {
-            self.update_or_begin_repair_row(incoming, server, |repair| repair.done_at = Some(arrival_time));
+            self.finish_repair(incoming, server, arrival_time);
             self.lagging_followers.remove(&server);
         }
         self.find_replication_row(Some(server), entries)
+    }
+
+    /// Reports that a follower has caught up with the entries that reached it at `arrival_time`.
+    fn finish_repair(
+        &mut self,
+        incoming: IncomingStoryLine<'_>,
+        follower: NodeId,
+        arrival_time: VirtualTime,
+    ) {
+        let row_number = self.find_or_begin_repair_row(incoming, follower, arrival_time);
+        let row_index = row_number - self.removed_count;
+        let begun_at = self.rows[row_index].head_line.at;
+
+        // Followers catch up side by side. If another one has begun meanwhile, this row keeps the
+        // time of its beginning, so that the times never run backwards.
+        let next_row = self.rows.get(row_index + 1);
+        let is_overtaken = next_row.is_some_and(|row| row.head_line.at < arrival_time);
+        let reported_time = if is_overtaken {
+            begun_at
+        } else {
+            arrival_time.max(begun_at)
+        };
+
+        self.update_row(row_number, |content| {
+            if let RowContent::Repair(repair) = content {
+                repair.done_at = Some(reported_time);
+            }
+        });
+    }
+
+    /// Returns the number of the row that can report a step of a follower's repair at `moment`.
+    ///
+    /// That is a new row if something else has happened since the follower's last row began.
+    fn find_or_begin_repair_row(
+        &mut self,
+        incoming: IncomingStoryLine<'_>,
+        follower: NodeId,
+        moment: VirtualTime,
+    ) -> usize {
+        let is_earlier_news = |row: &StoryRow| {
+            row.head_line.at < moment && !matches!(row.latest_content(), RowContent::Repair(_))
+        };
+        let open_row = self
+            .row_if_open(self.mergeable.repairs.get(&follower).copied())
+            .filter(|row_number| {
+                !self.rows[row_number - self.removed_count..]
+                    .iter()
+                    .any(is_earlier_news)
+            });
+
+        let row_number = open_row.unwrap_or_else(|| {
+            let repair = LogRepairSummary {
+                follower,
+                deleted: LabelledEntryRange::default(),
+                has_snapshot: false,
+                done_at: None,
+            };
+            self.begin_row(incoming, RowContent::Repair(repair))
+        });
+        self.mergeable.repairs.insert(follower, row_number);
+        self.recovery_row_by_server.insert(follower, row_number);
+        row_number
     }
 
     /// Reports that a follower is behind, if it has a leader. A message can arrive after its sender
@@ -69,19 +132,7 @@ impl StoryRows {
         follower: NodeId,
         update: impl FnOnce(&mut LogRepairSummary),
     ) -> usize {
-        let open_row = self.row_if_open(self.mergeable.repairs.get(&follower).copied());
-        let row_number = open_row.unwrap_or_else(|| {
-            let repair = LogRepairSummary {
-                follower,
-                deleted: LabelledEntryRange::default(),
-                has_snapshot: false,
-                done_at: None,
-            };
-            self.begin_row(incoming, RowContent::Repair(repair))
-        });
-
-        self.mergeable.repairs.insert(follower, row_number);
-        self.recovery_row_by_server.insert(follower, row_number);
+        let row_number = self.find_or_begin_repair_row(incoming, follower, incoming.line.at);
         self.lagging_followers.insert(follower, incoming.line.at);
 
         self.update_row(row_number, |content| {

@@ -13,6 +13,7 @@ use crate::explain::line_facts::{
     LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, RequestAnswer, RequestContent,
 };
 use crate::explain::story::row_content::{EntryFate, RequestStatus, TrackedRequest};
+use crate::playground::AnswerVerdict;
 
 /// The current state of all requests, except those of the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,6 +66,16 @@ impl TrackedRequest {
         matches!(self.fate, EntryFate::Open | EntryFate::Withheld)
     }
 
+    /// True if enough voters have the request's entry to elect a leader among themselves.
+    fn has_enough_copies(&self) -> bool {
+        let Some(members) = &self.members else {
+            return false;
+        };
+        members.electorates().all(|voters| {
+            voters.intersection(&self.holders).count() >= self.threshold.count_needed(voters.len())
+        })
+    }
+
     /// Stores `line` as the line of each step that the request took since its `previous` state.
     fn assign_line_to_new_steps(&mut self, previous: &Self, line: StoryLineId) {
         if self.entry != previous.entry {
@@ -94,7 +105,7 @@ impl TrackedRequest {
             return;
         }
 
-        // If a rule is broken, even a committed entry can lose its last copy.
+        // After a violation, even a committed entry can lose its last copy.
         let was_holder = self.holders.remove(&server);
         if was_holder && self.holders.is_empty() && self.fate == EntryFate::Committed {
             self.fate = EntryFate::Lost;
@@ -194,9 +205,16 @@ impl TrackedRequests {
     }
 
     /// Stores the answer that a request's client got, and the server's reason if it refused.
-    pub(super) fn set_answer(&mut self, id: ProposalId, answer: &RequestAnswer, refusal: Option<&str>) {
+    pub(super) fn set_answer(
+        &mut self,
+        id: ProposalId,
+        answer: &RequestAnswer,
+        verdict: AnswerVerdict,
+        refusal: Option<&str>,
+    ) {
         self.update_request(id, |request| {
             request.answer = Some(answer.clone());
+            request.verdict = verdict;
             request.refusal = refusal.map(str::to_owned);
         });
     }
@@ -223,6 +241,20 @@ impl TrackedRequests {
                 |_, request| request.is_undecided(),
                 |_, request| request.members = configuration.cloned(),
             );
+        }
+    }
+
+    /// Adopts a leader's new configuration for the committed entries that it has. The leader of a
+    /// second cluster has none of them.
+    pub(super) fn update_voters_of_committed(
+        &mut self,
+        leader: NodeId,
+        configuration: Option<&Arc<Configuration>>,
+    ) {
+        for (request, _) in self.by_id.values_mut() {
+            if request.is_committed() && request.holders.contains(&leader) {
+                request.members = configuration.cloned();
+            }
         }
     }
 
@@ -447,9 +479,12 @@ impl TrackedRequests {
             let new_fate = fate_after_commit(entries, entry_key);
             match (request.fate, new_fate) {
                 (EntryFate::Open | EntryFate::Withheld, Some(_)) => true,
-                // If a rule is broken, a leader can overrule another one.
-                (EntryFate::Committed, Some(EntryFate::Doomed))
-                | (EntryFate::Doomed, Some(EntryFate::Committed)) => leader.is_some(),
+                // After a violation, a leader can overrule another one. But if the entry's own
+                // cluster can go on with it, there are two clusters, and the entry is not lost.
+                (EntryFate::Committed, Some(EntryFate::Doomed)) => {
+                    leader.is_some() && !request.has_enough_copies()
+                }
+                (EntryFate::Doomed, Some(EntryFate::Committed)) => leader.is_some(),
                 _ => false,
             }
         };

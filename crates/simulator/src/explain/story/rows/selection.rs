@@ -19,6 +19,8 @@ enum RowPriority {
     Reason,
     /// A new leader, a command, a fault, or the fate of a request.
     Essential,
+    /// A violation that a client can notice.
+    Harm,
 }
 
 /// A row that competes for a place in the view. Sorts by priority, and then from old to new.
@@ -56,7 +58,7 @@ impl StoryRows {
             let content = self.rows[row.index].latest_content();
             let is_undecided_election =
                 matches!(content, RowContent::Election(election) if election.winner.is_none());
-            if row.priority == RowPriority::Essential && !is_undecided_election {
+            if row.priority >= RowPriority::Essential && !is_undecided_election {
                 return;
             }
 
@@ -74,7 +76,7 @@ impl StoryRows {
             let content = self.rows[row.index].latest_content();
             let is_background = matches!(content, RowContent::Snapshots(_) | RowContent::Workload(_));
             if !is_background {
-                row.priority = RowPriority::Essential;
+                row.priority = row.priority.max(RowPriority::Essential);
                 return;
             }
         }
@@ -82,7 +84,7 @@ impl StoryRows {
 
     /// True if a row is among the last to be left out when a view has too little room.
     pub fn is_essential(&self, row_index: usize) -> bool {
-        self.row_priority(row_index) == RowPriority::Essential
+        self.row_priority(row_index) >= RowPriority::Essential
     }
 
     /// True if a row ends with different leaders than the row before it.
@@ -99,6 +101,8 @@ impl StoryRows {
     fn row_priority(&self, row_index: usize) -> RowPriority {
         let is_current_election = self.mergeable.election == Some(self.removed_count + row_index);
         match self.rows[row_index].latest_content() {
+            content if content.is_harm() => RowPriority::Harm,
+
             // While elections keep failing, that is the main news.
             RowContent::Election(election) if election.failure().is_some() && is_current_election => {
                 RowPriority::Essential

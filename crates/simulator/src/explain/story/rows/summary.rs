@@ -31,7 +31,7 @@ impl StoryRows {
     }
 
     /// Replaces the oldest closed rows by placeholders until `row_limit` rows are left. Commands
-    /// and their outcomes are the last to go.
+    /// and their outcomes are the last to go, and violations always stay.
     pub(in crate::explain::story) fn omit_old_rows(&mut self, row_limit: usize) {
         for spare_outcomes in [true, false] {
             self.merge_surplus_rows_into_placeholders(row_limit, spare_outcomes);
@@ -51,11 +51,9 @@ impl StoryRows {
                 last_command_index = index;
             }
             let is_outcome = index <= last_command_index + OUTCOME_ROWS_PER_COMMAND
-                || matches!(
-                    row.latest_content(),
-                    RowContent::Results(_) | RowContent::Violation(_)
-                );
-            let is_spared = spare_outcomes && is_outcome;
+                || matches!(row.latest_content(), RowContent::Results(_));
+            let is_violation = matches!(row.latest_content(), RowContent::Violation(_));
+            let is_spared = is_violation || (spare_outcomes && is_outcome);
             let can_omit = index < first_open_index && surplus > 0 && !is_spared;
 
             // A placeholder is a row itself, so only two or more adjacent rows are worth merging.

@@ -10,9 +10,10 @@ use super::{
     SentenceTone, StyledSentence, describe_workload, entry_part, format_servers_with_verb, plain_part,
     styled_part, to_plain_sentences,
 };
+use crate::explain::line_facts::RequestAnswer;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{
-    ElectionSummary, EntriesWithoutRequests, RequestStatus, RowContent, WorkloadSummary,
+    ElectionSummary, EntriesWithoutRequests, RequestStatus, RowContent, TrackedRequest, WorkloadSummary,
 };
 use crate::explain::wordings::Wordings;
 use crate::playground::names::ServerNames;
@@ -41,13 +42,21 @@ impl StoryRow {
                 let commands = describe_request_command(request, self);
                 match request.status() {
                     RequestStatus::Pending => Some(commands),
+                    RequestStatus::Doomed if is_confirmed(request) => {
+                        Some(append_failure(&commands, ": ", "replaced after ok"))
+                    }
                     RequestStatus::Doomed => Some(append_failure(&commands, ": ", "can't be committed")),
                     _ => None,
                 }
             }
             RowContent::Results(requests) if requests[0].status() == RequestStatus::Doomed => {
                 let subjects = name_requests_as_sentence_subject(requests);
-                Some(append_failure(&subjects, " ", "can no longer be committed"))
+                let failure = match requests.len() {
+                    _ if !requests.iter().any(is_confirmed) => "can no longer be committed",
+                    1 => "is replaced by another entry",
+                    _ => "are replaced by other entries",
+                };
+                Some(append_failure(&subjects, " ", failure))
             }
             RowContent::Entries(entries) if entries.committed + entries.lost == 0 => {
                 Some(Wordings::from([describe_appended_entries(entries, &self.names)?]))
@@ -62,15 +71,13 @@ impl StoryRow {
                 };
                 Some(to_plain_sentences(&describe_workload(without_waiting)))
             }
-            RowContent::Violation(violation) if violation.is_side_effect => {
-                Some(to_plain_sentences(&Wordings::from([
-                    format!("An unsafe step: {}. {}", violation.title, violation.detail),
-                    "An unsafe step".to_owned(),
-                ])))
-            }
             _ => None,
         }
     }
+}
+
+fn is_confirmed(request: &TrackedRequest) -> bool {
+    matches!(request.answer, Some(RequestAnswer::Done(_)))
 }
 
 /// Returns e.g. `S1 appends x=1 … x=3`, or `None` if the row names no leader.

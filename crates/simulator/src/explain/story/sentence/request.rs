@@ -11,6 +11,7 @@ use crate::explain::phrases::format_count;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, TrackedRequest};
 use crate::explain::wordings::Wordings;
+use crate::playground::AnswerVerdict;
 
 /// Maximum number of writes that one row names.
 const NAMED_MAX: usize = 12;
@@ -76,7 +77,37 @@ fn format_read_result(request: &TrackedRequest) -> Option<SentencePart> {
     };
 
     let value = if value.is_empty() { "empty" } else { value };
-    Some(styled_part(format!("{key} is {value}"), SentenceTone::Good))
+    let text = format!("{key} is {value}{}", format_mistake_suffix(request));
+    Some(styled_part(text, SentenceTone::from_verdict(request.verdict)))
+}
+
+/// Returns e.g. ` (old)`, or an empty string if the answer is not known to be wrong.
+fn format_mistake_suffix(request: &TrackedRequest) -> String {
+    match request.verdict.name_mistake() {
+        Some(mistake) => format!(" ({mistake})"),
+        None => String::new(),
+    }
+}
+
+impl SentenceTone {
+    /// Returns the style of an answer. Only an answer that is known to be right is a success.
+    pub const fn from_verdict(verdict: AnswerVerdict) -> Self {
+        match verdict {
+            AnswerVerdict::Right => Self::Good,
+            AnswerVerdict::Unchecked => Self::Plain,
+            AnswerVerdict::Old { .. } | AnswerVerdict::Wrong => Self::Bad,
+        }
+    }
+}
+
+/// Gives a successful status the style of the worst answer among `requests`.
+fn apply_verdicts(mut status: SentencePart, requests: &[TrackedRequest]) -> SentencePart {
+    for request in requests {
+        if status.tone == SentenceTone::Good || request.verdict.name_mistake().is_some() {
+            status.tone = SentenceTone::from_verdict(request.verdict);
+        }
+    }
+    status
 }
 
 /// The copies of a request's entry that count toward a majority.
@@ -136,16 +167,17 @@ fn format_status_detail_variants(request: &TrackedRequest, row: &StoryRow) -> Wo
         (RequestStatus::Committed | RequestStatus::Done, Some(RequestAnswer::Done(answer)))
             if is_answer_worth_showing(request, answer) =>
         {
+            let remark = format_mistake_suffix(request);
             Wordings::from([
-                format!("{copies_suffix}. Answer: {answer}"),
-                format!(": {answer}"),
+                format!("{copies_suffix}. Answer: {answer}{remark}"),
+                format!(": {answer}{remark}"),
             ])
         }
         (RequestStatus::Committed, _) => Wordings::from([copies_suffix]),
         (RequestStatus::Refused, _) if request.is_committed() => {
             Wordings::from([" by its session".to_owned()])
         }
-        (RequestStatus::Lost, Some(RequestAnswer::Done(_))) => {
+        (RequestStatus::Doomed | RequestStatus::Lost, Some(RequestAnswer::Done(_))) => {
             Wordings::from([", although the client got ok".to_owned(), " after ok".to_owned()])
         }
         _ => Wordings::default(),
@@ -280,7 +312,7 @@ pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Word
     build_result_sentence_variants(
         &commands,
         ": ",
-        &result,
+        &apply_verdicts(result, std::slice::from_ref(request)),
         &format_status_detail_variants(request, row),
     )
 }
@@ -333,6 +365,6 @@ pub(super) fn describe_shared_request_status(
     common_details.push(String::new());
 
     let subjects = name_requests_as_sentence_subject(requests);
-    let predicate = last.status().styled_label_with_verb(count);
+    let predicate = apply_verdicts(last.status().styled_label_with_verb(count), requests);
     build_result_sentence_variants(&subjects, " ", &predicate, &common_details)
 }
