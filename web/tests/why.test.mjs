@@ -104,10 +104,27 @@ test("a server's own controls wipe it and read at it, and the page says what is 
         await (await person.chooses("Wipe the disk of S2")).frame();
         const safety = person.page.locator(".safety");
         assert.equal(await safety.textContent(), "partly checked");
-        assert.match(await safety.getAttribute("title"), /Log Matching.*no longer true for S2/);
+        assert.match(await safety.getAttribute("title"), /^Some checks are suspended, because S2 lost its disk/);
 
         await person.chooses("Read x locally at S2");
         await person.page.getByText("Violated: Reads see acknowledged writes").first().waitFor();
         await person.leaves();
     }
+});
+
+test("the row of a violation and the mark of an old answer stay after the next action", async () => {
+    const person = await open("#seed=42");
+    await person.runs(1000, "write x=1", 200, "isolate 2", "write x=77", 100, "read 2 x locally");
+    assert.equal(await person.page.locator("h1").textContent(), "x=77 was confirmed, and the read at S2 has missed it.");
+
+    await person.runs("heal");
+    const harm = person.page.locator(".story button.violation");
+    assert.match(await harm.textContent(), /The read has missed x=77/);
+    const words = (await wordsOf(person)).join("\n");
+    assert.match(words, /x is 1/);
+    assert.doesNotMatch(words, /x is 1 ✓/);
+
+    await harm.click();
+    await person.page.locator(".chain", { hasText: "You cut S2 off" }).waitFor();
+    await person.leaves();
 });
