@@ -150,3 +150,16 @@ fn unreadable_disk_is_not_shown_as_an_empty_one() {
     );
     assert_lacks(&output, &["under a new id"]);
 }
+
+#[test]
+fn an_old_entry_is_explained_in_the_past_tense() {
+    let output = output_of(5, "write x=1; elect 1; elect 2; why 5 2");
+    assert_contains(
+        &output,
+        &[
+            "S5 appended this entry at 0.400 s. S5 committed it at 0.4",
+            "as the leader of term 1.",
+        ],
+    );
+    assert_lacks(&output, &["S5 leads term 1"]);
+}

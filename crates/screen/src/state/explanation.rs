@@ -4,14 +4,16 @@
 //! Nothing extra is recorded for this, because each line of the story says what it caused. If no
 //! line caused the state, a sentence explains it.
 
-use raft_consensus::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
+use raft_consensus::types::{AppendEntriesResponse, LogIndex, LogPosition, Message, NodeId, VirtualTime};
 use raft_play_files::teaching::drill::case::DrillCase;
 use raft_play_files::teaching::drill::figure::Figure2Step;
 use raft_simulator::playground::{
-    Choice, ClusterView, Condition, Made, MessageId, MessageView, NodeView, RoleView, ServerNames, StoryLine,
+    Choice, ClusterView, Condition, Made, Mark, MessageId, MessageView, NodeView, RoleView, ServerNames,
+    StoryLine,
 };
 
 use super::message_list::MessageList;
+use crate::cluster::story::Story;
 use crate::describe::message;
 
 /// A time after every line of the Story, for searches without a time limit.
@@ -42,8 +44,8 @@ pub struct Because {
     pub thing: String,
     /// The cause of its state.
     pub cause: Cause,
-    /// Says what is true of the thing now. It replaces the sentence of the causing line, which tells
-    /// what was true then.
+    /// Says what is true of the thing now. It replaces the sentence and the values of the causing
+    /// line, which tell what was true then.
     pub(crate) present_state: Option<String>,
     /// The view to return to when the explanation is closed.
     pub asked_in: Option<AskedIn>,
@@ -107,7 +109,7 @@ pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
     }
 }
 
-/// Finds the cause of the subject's current state. `past_lines` is the Story up to now.
+/// Finds the cause of the subject's current state among the first `line_count` lines of the Story.
 /// `shows_commits` is false while a question hides what is committed.
 ///
 /// # Errors
@@ -116,10 +118,12 @@ pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
 pub(crate) fn explain_cause_of_subject(
     subject: Explainable,
     cluster: &ClusterView,
-    names: &ServerNames,
-    past_lines: &[StoryLine],
+    story: &Story,
+    line_count: usize,
     shows_commits: bool,
 ) -> Result<Because, String> {
+    let names = story.names();
+    let past_lines = &story[..line_count];
     let find_node = |id| {
         cluster
             .node(id)
@@ -132,7 +136,7 @@ pub(crate) fn explain_cause_of_subject(
             Ok(explain_message(message, names, past_lines))
         }
         Explainable::Entry { node: id, index } => {
-            explain_entry(find_node(id)?, names, index, past_lines, shows_commits)
+            explain_entry(find_node(id)?, index, story, line_count, shows_commits)
         }
         Explainable::Node(id) => Ok(explain_role(find_node(id)?, names, past_lines)),
         Explainable::Vote(id) => Ok(explain_vote(find_node(id)?, names, past_lines)),
@@ -273,12 +277,13 @@ fn find_message_cause(message: &MessageView, names: &ServerNames, past_lines: &[
 /// `entry 3 of S1, of term 2`. Returns a message for the user if the log ends before `index`.
 fn explain_entry(
     node: &NodeView,
-    names: &ServerNames,
     index: LogIndex,
-    past_lines: &[StoryLine],
+    story: &Story,
+    line_count: usize,
     shows_commits: bool,
 ) -> Result<Because, String> {
-    let name = names.of(node.id);
+    let name = story.names().of(node.id);
+    let past_lines = &story[..line_count];
 
     let is_compacted = index < node.log.first_index();
     if is_compacted {
@@ -299,7 +304,8 @@ fn explain_entry(
         adds_entry(change, index)
     });
     let state = if shows_commits && index <= node.commit {
-        format!("{name} knows that it is committed.")
+        describe_commit(LogPosition::new(index, term), story, line_count)
+            .unwrap_or_else(|| format!("{name} knows that it is committed."))
     } else if index > node.durable {
         "It is not on disk yet.".to_owned()
     } else if shows_commits && node.is_up() {
@@ -319,6 +325,22 @@ fn explain_entry(
             .map(|line| format!("{name} appended this entry at {} s. {state}", past_lines[line].at)),
         ..Because::new(description, Cause::from_line_or(line, fallback))
     })
+}
+
+/// Returns e.g. `S5 committed it at 0.425 s, as the leader of term 1.`, or `None` if the Story does
+/// not have that commit.
+fn describe_commit(entry: LogPosition, story: &Story, line_count: usize) -> Option<String> {
+    let line = (0..line_count).find(|line| {
+        story[*line].mark == Some(Mark::Commit) && story.line_facts(*line).event.concerns_entry(entry)
+    })?;
+    let mut servers = story.line_facts(line).lifelines.iter();
+    let leader = servers.find(|server| Some(server.id) == story[line].node)?;
+    Some(format!(
+        "{} committed it at {} s, as the leader of term {}.",
+        story.names().of(leader.id),
+        story[line].at,
+        leader.term
+    ))
 }
 
 /// Explains why a server has its role. The description is e.g. `S1: leader, term 3`.

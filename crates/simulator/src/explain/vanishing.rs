@@ -1,7 +1,7 @@
 //! Finds the entries that cease to exist: no log has them, and no message carries them.
 //!
 //! Most lost writes are found by their rows, when another entry is committed in their place. That
-//! needs a leader, so it misses an entry that power cuts have erased everywhere.
+//! needs a leader, so it misses an entry that power cuts or wipes have erased everywhere.
 //!
 //! In doubt, an entry still exists. For example, a crashed server may have any entry that it had in
 //! memory, until its restart shows otherwise.
@@ -17,10 +17,12 @@ use crate::playground::{ClusterView, Command, MessageId, Record, TraceEvent};
 /// Maximum number of watched entries. Beyond that, the oldest is no longer watched.
 const WATCHED_MAX: usize = 256;
 
-/// Watches the entries of clients until a disk has them committed.
+/// Watches the latest entries of clients. Even a committed one can vanish, if disks are lost.
 #[derive(Clone, Debug, Default)]
 pub(super) struct VanishingEntries {
     watched: BTreeSet<(LogIndex, Term)>,
+    /// The last index that a server has both committed and saved.
+    last_decided: LogIndex,
     /// The watched entries that no log had at the last check.
     only_in_flight: Vec<LogPosition>,
     /// The entries that have vanished since the last line of the Story.
@@ -44,10 +46,11 @@ impl VanishingEntries {
         tracker
     }
 
-    /// True if a message carries an entry that no log has, and no other message carries.
+    /// True if a message carries an undecided entry that no log has, and no other message carries.
     pub(super) fn carries_last_copy(&self, message: MessageId) -> bool {
         let mut positions = self.only_in_flight.iter();
-        positions.any(|position| self.find_carriers(*position).eq([message]))
+        positions
+            .any(|position| position.index > self.last_decided && self.find_carriers(*position).eq([message]))
     }
 
     /// Returns the entries that have vanished since the last call.
@@ -116,15 +119,7 @@ impl VanishingEntries {
             _ => {}
         }
 
-        // The commit decides the fate of these entries.
-        let last_decided = node.commit.min(node.durable);
-        while self
-            .watched
-            .first()
-            .is_some_and(|(index, _)| *index <= last_decided)
-        {
-            self.watched.pop_first();
-        }
+        self.last_decided = self.last_decided.max(node.commit.min(node.durable));
 
         let first_deleted = self.unsynced_deletions.get(&server);
         let is_deletion_synced = first_deleted.is_some_and(|index| *index <= node.durable);

@@ -180,10 +180,9 @@ pub(crate) fn explain_subject<W: Playable>(
 ) {
     let cluster = cx.session.cluster();
     let story = cx.session.story();
-    let passed_lines = &story[..passed_line_count(cx)];
     let shows_commits = cx.view.shown().commits;
 
-    match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines, shows_commits)
+    match explanation::explain_cause_of_subject(subject, cluster, story, passed_line_count(cx), shows_commits)
     {
         Ok(because) => {
             let arrival = MessageArrivalPreview::for_message(subject, cluster);

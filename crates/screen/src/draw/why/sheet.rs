@@ -133,28 +133,30 @@ pub(in crate::draw) fn lay_out_single_explanation(
     columns: u16,
 ) -> Vec<ExplanationLine> {
     match &frame.view.overlay {
-        Some(Overlay::Why(why)) => lay_out_event_explanation(frame, why.line, columns).concat(),
+        Some(Overlay::Why(why)) => lay_out_event_explanation(frame, why.line, None, columns).concat(),
         Some(Overlay::Because(because)) => lay_out_object_explanation(frame, because, columns).concat(),
         Some(_) | None => Vec::new(),
     }
 }
 
 /// Returns the paragraphs that explain a Story line: a headline with its time, and its details.
+/// `present_state` replaces the headline and the values.
 fn lay_out_event_explanation(
     input: &FrameInput<'_>,
     line_index: usize,
+    present_state: Option<&str>,
     columns: u16,
 ) -> Vec<Vec<ExplanationLine>> {
     let Some(event) = input.story.get(line_index) else {
         return Vec::new();
     };
 
-    let headline = format!("{} s {}", event.at, event.long);
+    let headline = present_state.map_or_else(|| format!("{} s {}", event.at, event.long), str::to_owned);
     let mut paragraphs = vec![wrap_paragraph(" ", &headline, ExplanationTextRole::Main, columns)];
 
     // The sentence of a violation already contains all its values.
     let mut why = event.why.clone();
-    if event.mark == Some(Mark::Violation) {
+    if event.mark == Some(Mark::Violation) || present_state.is_some() {
         why.values.clear();
     }
     paragraphs.extend(lay_out_rule_and_values(&why, " ", columns));
@@ -177,12 +179,9 @@ fn lay_out_object_explanation(
 
     match &because.cause {
         Cause::Line(line_index) => {
-            let mut event_paragraphs = lay_out_event_explanation(frame, *line_index, columns);
-            if let Some(state) = &because.present_state
-                && let Some(headline) = event_paragraphs.first_mut()
-            {
-                *headline = wrap_paragraph(" ", state, ExplanationTextRole::Main, columns);
-            }
+            let state = because.present_state.as_deref();
+            let mut event_paragraphs = lay_out_event_explanation(frame, *line_index, state, columns);
+
             // The steps of Figure 2 take the place of the details, so only the headline stays.
             if frame.view.arrival_preview().is_some() {
                 event_paragraphs.truncate(1);

@@ -132,18 +132,19 @@ pub(super) fn explain_requested_or_current_event(
         Some(Overlay::Why(why)) => explain_line(why.line),
         // The user asked about a thing on the screen, so explain what caused it.
         Some(Overlay::Because(because)) => {
-            let cause = match &because.cause {
+            let mut cause = match &because.cause {
                 Cause::Line(line_index) => explain_line(*line_index).unwrap_or_default(),
                 Cause::Untold(sentence) => Reason {
                     sentence: sentence.clone(),
                     ..Reason::default()
                 },
             };
-            Some(Reason {
-                thing: because.thing.clone(),
-                sentence: because.present_state.clone().unwrap_or(cause.sentence),
-                ..cause
-            })
+            cause.thing.clone_from(&because.thing);
+            if let Some(state) = &because.present_state {
+                cause.sentence.clone_from(state);
+                cause.values.clear();
+            }
+            Some(cause)
         }
         Some(_) | None => current_line.and_then(explain_line),
     }

@@ -231,7 +231,7 @@ pub enum RequestStatus {
     Committed,
     /// Another entry is committed in place of the request's entry, but some server still has it.
     Doomed,
-    /// No voter has the request's entry any more.
+    /// No server has the request's entry any more.
     Lost,
 }
 
@@ -282,10 +282,6 @@ impl TrackedRequest {
     pub fn status(&self) -> RequestStatus {
         match (self.fate, &self.answer) {
             (EntryFate::Lost, _) => RequestStatus::Lost,
-            // A removed server can keep its copy of a confirmed write forever.
-            (EntryFate::Doomed, Some(RequestAnswer::Done(_))) if self.voters_with_copy().next().is_none() => {
-                RequestStatus::Lost
-            }
             (EntryFate::Doomed, _) => RequestStatus::Doomed,
             // A session can refuse a command whose entry is committed, so a refusal comes first.
             (_, Some(RequestAnswer::Refused)) => RequestStatus::Refused,

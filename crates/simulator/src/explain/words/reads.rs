@@ -83,8 +83,9 @@ pub(crate) fn describe_leadership_confirmed(
     leader: ServerName<'_>,
     responders: &BTreeSet<NodeId>,
 ) -> LineDraft {
+    let verb = choose_form(responders.len(), "confirms", "confirm");
     let responders = format_servers_or_count(leader.names, responders);
-    let long = format!("{responders} confirm that {leader} was still the leader when the read arrived");
+    let long = format!("{responders} {verb} that {leader} was still the leader when the read arrived");
 
     LineDraft::new_step(leader, format!("{leader} confirms that it still leads"))
         .with_long_form(long)

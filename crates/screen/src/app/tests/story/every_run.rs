@@ -174,11 +174,13 @@ fn judge_order(scene: &Scene<'_>, court: &mut Court) {
     let mut printout = PlainPrintout::default();
     story::print_story_updates(&scene.frame, 0, &mut printout);
     let printed = printout.text(None, false);
-    let is_same = printed.lines().count() == rows.len()
-        && printed
-            .lines()
-            .zip(rows)
-            .all(|(line, row)| line.contains(&scene.text_of(row)));
+    let shown_rows: Vec<usize> = (0..rows.len())
+        .filter(|row| !scene.frame.omits_row(*row))
+        .collect();
+    let is_row = |(line, row): (&str, &usize)| {
+        line.contains(&scene.text_of(&rows[*row])) || line.ends_with(&rows[*row].describe_command())
+    };
+    let is_same = printed.lines().count() == shown_rows.len() && printed.lines().zip(&shown_rows).all(is_row);
     court.judge("order at the prompt", is_same, || printed);
 }
 

@@ -160,8 +160,8 @@ fn a_cause_without_a_story_line_is_given_as_a_sentence() {
     let because = explain_cause_of_subject(
         Explainable::Vote(NodeId::new(2)),
         input.cluster,
-        input.story.names(),
         input.story,
+        input.story.len(),
         true,
     )
     .expect("there is S2");
@@ -172,8 +172,8 @@ fn a_cause_without_a_story_line_is_given_as_a_sentence() {
         explain_cause_of_subject(
             Explainable::Node(NodeId::new(9)),
             input.cluster,
-            input.story.names(),
             input.story,
+            input.story.len(),
             true
         )
         .is_err()

@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{Configuration, NodeId, ProposalId};
 
 use super::requests::fate_after_commit;
+use super::violations::Damage;
 use super::{IncomingStoryLine, StoryRows, to_entry_key};
 use crate::explain::cause::{EventReason, StoryLineId};
 use crate::explain::line_facts::{
@@ -142,11 +144,6 @@ impl StoryRows {
 
     /// Updates the unfinished writes of a server that stops or thaws with the incoming line.
     pub(super) fn apply_stops_and_thaws_to_requests(&mut self, incoming: IncomingStoryLine<'_>) {
-        if self.changes_servers_or_leaders(incoming) {
-            self.requests
-                .cancel_saves_of_stopped_leaders(&incoming.facts.lifelines);
-        }
-
         let now = incoming.line.at;
         match (&incoming.facts.event, incoming.line.node) {
             (StoryEvent::Action(Command::Thaw(server)), _) => {
@@ -217,7 +214,10 @@ impl StoryRows {
         let cause_row = match purpose {
             AppendPurpose::Election => self.election_row_by_candidate.get(&leader).copied(),
             AppendPurpose::Request(id) | AppendPurpose::Members(Some(id)) => {
-                self.requests.attach_entry(id, leader, entry, members);
+                let has_one_log = incoming.facts.faults.threshold() == Threshold::Majority
+                    && self.worst_harm != Some(Damage::TheLog);
+                self.requests
+                    .attach_entry(id, leader, entry, members, has_one_log);
                 self.find_request_row(id)
             }
             AppendPurpose::Read => self.latest_request_row,

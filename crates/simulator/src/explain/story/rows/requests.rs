@@ -9,9 +9,7 @@ use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Propos
 
 use super::{EntryKey, to_entry_key};
 use crate::explain::cause::StoryLineId;
-use crate::explain::line_facts::{
-    LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, RequestAnswer, RequestContent,
-};
+use crate::explain::line_facts::{LabelledEntryRange, LabelledLogEntry, RequestAnswer, RequestContent};
 use crate::explain::story::row_content::{EntryFate, RequestStatus, TrackedRequest};
 use crate::playground::AnswerVerdict;
 
@@ -102,13 +100,8 @@ impl TrackedRequest {
 
         if has_copy {
             self.holders.insert(server);
-            return;
-        }
-
-        // After a violation, even a committed entry can lose its last copy.
-        let was_holder = self.holders.remove(&server);
-        if was_holder && self.holders.is_empty() && self.fate == EntryFate::Committed {
-            self.fate = EntryFate::Lost;
+        } else {
+            self.holders.remove(&server);
         }
     }
 }
@@ -298,13 +291,14 @@ impl TrackedRequests {
     }
 
     /// Links a request to the entry that `leader` has appended for it. Ignores reads, and requests
-    /// that are already committed.
+    /// that are already committed. `has_one_log` is false if two leaders may both be able to commit.
     pub(super) fn attach_entry(
         &mut self,
         id: ProposalId,
         leader: NodeId,
         entry: &LabelledLogEntry,
         members: Option<&Arc<Configuration>>,
+        has_one_log: bool,
     ) {
         let Some((request, _)) = self.by_id.get(&id) else {
             return;
@@ -320,10 +314,10 @@ impl TrackedRequests {
         self.id_by_entry.insert(to_entry_key(entry.position), id);
 
         // A stale leader's entry can't be committed once an entry of a later term is.
-        let is_doomed = self
+        let is_stale = self
             .last_committed
             .is_some_and(|last| entry.position.term < last.term);
-        let fate = if is_doomed {
+        let fate = if is_stale && has_one_log {
             EntryFate::Doomed
         } else {
             EntryFate::Open
@@ -418,18 +412,6 @@ impl TrackedRequests {
                 Ordering::Equal => Some(true),
                 Ordering::Less => None,
             }
-        });
-    }
-
-    /// Stops waiting for the copies that a leader was still saving when it went down.
-    pub(super) fn cancel_saves_of_stopped_leaders(&mut self, servers: &[LifelineServerState]) {
-        let is_saving_leader_down = |_, request: &TrackedRequest| {
-            servers
-                .iter()
-                .any(|server| Some(server.id) == request.saving_leader && server.role == LifelineRole::Down)
-        };
-        self.update_matching_requests(LogIndex::GENESIS, is_saving_leader_down, |_, request| {
-            request.saving_leader = None;
         });
     }
 
