@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::builder::PossibleValue;
-use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, Command, CommandFactory as _, FromArgMatches as _};
 use raft_play::cli::hints::corrected;
 use raft_play::cli::synonyms::parse_args_with_synonyms;
@@ -92,23 +92,25 @@ fn print_translated_command(translated_args: &str, matches: &ArgMatches, typed_a
 
 /// Prints why a command failed. If an argument seems to be mistyped, also suggests a correction.
 fn print_error_with_hint(error: &CliError, command: &Command, matches: &ArgMatches, args: &[OsString]) {
-    // If standard error is closed, only the exit code reports the failure.
-    let _ = writeln!(stderr(), "raft-play: {error}");
-
     let is_unknown_save = matches!(error, CliError::Save(SaveError::Unknown { .. }));
     let is_replay = matches.subcommand_name() == Some("replay");
+
+    // If standard error is closed, only the exit code reports the failure.
     if (is_unknown_save || is_replay)
         && let Some(corrected_line) = corrected(command, args)
     {
-        let _ = writeln!(stderr(), "\nTry: {corrected_line}");
-        return;
-    }
-
-    if is_unknown_save
+        let _ = writeln!(stderr(), "raft-play: {error}\n\nTry: {corrected_line}");
+    } else if let CliError::Save(SaveError::Unknown { name, .. }) = error
         && let Some(file) = matches.get_one::<String>("file")
         && let Some(subcommand) = guess_mistyped_subcommand(file)
     {
-        let _ = writeln!(stderr(), "\nOr did you mean the subcommand '{subcommand}'?");
+        // The list of all scenes would bury the guess.
+        let _ = writeln!(
+            stderr(),
+            "raft-play: Did you mean the subcommand '{subcommand}'? There is no scene or save called `{name}`"
+        );
+    } else {
+        let _ = writeln!(stderr(), "raft-play: {error}");
     }
 }
 
@@ -166,20 +168,15 @@ fn guess_mistyped_subcommand(word: &str) -> Option<String> {
         return None;
     }
 
-    let subcommand_names = command.get_subcommands().map(Command::get_name);
-    if let Some(subcommand) = nearest(word, subcommand_names) {
+    let subcommand_names = || command.get_subcommands().map(Command::get_name);
+    if let Some(subcommand) = nearest(word, subcommand_names()) {
         return Some(subcommand.to_owned());
     }
 
-    // clap also recognises abbreviations, but only if no positional argument takes the word. So
-    // turn `FILE` into an option, and read the suggestions in clap's error. The last one is the
-    // best.
-    let without_positional = command.mut_arg("file", |file| file.long("file"));
-    let error = without_positional
-        .try_get_matches_from(["raft-play", word])
-        .err()?;
-    match error.get(ContextKind::SuggestedSubcommand)? {
-        ContextValue::Strings(names) => names.last().cloned(),
+    // The word may be an abbreviation, such as `exp`.
+    let completions: Vec<&str> = subcommand_names().filter(|name| name.starts_with(word)).collect();
+    match completions[..] {
+        [name] => Some(name.to_owned()),
         _ => None,
     }
 }

@@ -21,7 +21,7 @@ use raft_play_files::save::text::read_text;
 use raft_play_files::save::wrong_kind::RonFileKind;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
-use raft_play_syntax::Problem;
+use raft_play_syntax::{Problem, skip_blank};
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
@@ -148,6 +148,11 @@ pub(super) fn load_config(explicit_path: Option<&Path>) -> Result<ScreenConfig, 
 /// Parses a configuration, e.g. `(theme: "light", nodes: 3)`. A syntax error has its line and
 /// column.
 fn parse_config(text: &str) -> Result<ScreenConfig, String> {
+    // Every setting is optional. An unclosed `/*` also counts as blank, but may hide settings.
+    if skip_blank(text).is_empty() && text.matches("/*").count() <= text.matches("*/").count() {
+        return Ok(ScreenConfig::default());
+    }
+
     let newest_format = 1;
     save::document::refuse_later(text, newest_format)?;
 

@@ -414,6 +414,7 @@ const CRATES: &[Crate] = &[
                     "raft_consensus",
                     "raft_play_files::player",
                     "raft_play_files::lesson",
+                    "raft_play_files::rehearsal",
                     "raft_play_files::save",
                     "raft_server::machine",
                     "raft_simulator::check",

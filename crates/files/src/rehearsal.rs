@@ -21,7 +21,7 @@ pub use self::effect::{
     CommandPrerequisite, default_effect_duration, effect_includes_elections, must_finish_before_next,
     refers_to_missing_leader, run_ahead_to_find_last_change,
 };
-pub use self::facts::explain_unmet_condition;
+pub use self::facts::{describe_actual_state, explain_unmet_condition};
 use crate::language::condition::{ChangeLevel, Condition, Watch, find_latest_leader};
 use crate::language::{
     LineReading, ParseContext, ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand,

@@ -137,6 +137,12 @@ pub(super) fn is_logs_with_commands(save_folders: &SaveFolders, name: &str, text
         && is_text_of_typed_logs(text)
 }
 
+/// Returns true if each line of `text` is blank or a comment.
+pub(super) fn has_only_comments(text: &str) -> bool {
+    let mut lines = text.lines().map(str::trim);
+    lines.all(|line| line.is_empty() || line.starts_with('#') || line.starts_with("//"))
+}
+
 /// Removes the comment from a line such as `crash 2 # the leader`.
 fn strip_comment(line: &str) -> &str {
     // A link has `#` and `//` too, but no space after them.

@@ -15,7 +15,7 @@ use raft_play_files::teaching::slides::{
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
-use super::kind::{has_plain_command, is_ron};
+use super::kind::{has_only_comments, has_plain_command, is_ron};
 use super::slides::with_compile_host;
 use crate::error::CliError;
 
@@ -101,8 +101,9 @@ impl ScriptText {
         // A `.ron` file without any plain command is probably broken RON, and the RON parser
         // explains the usual mistakes.
         let has_ron_extension = self.path.extension() == Some("ron".as_ref());
-        let is_meant_as_ron =
-            begins_like_ron || (has_ron_extension && !has_plain_command(save_store, &name, &self.text));
+        let has_other_content =
+            || !has_only_comments(&self.text) && !has_plain_command(save_store, &name, &self.text);
+        let is_meant_as_ron = begins_like_ron || (has_ron_extension && has_other_content());
 
         let form = if is_meant_as_ron {
             ScriptForm::Timed(self.parse_timed()?)

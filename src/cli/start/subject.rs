@@ -25,7 +25,7 @@ use raft_play_files::teaching::slides::{
 use raft_server::storage::wal::{LogFileKind, SegmentNumber};
 use raft_simulator::playground::is_data_dir;
 
-use super::kind::{FileKind, contains_share_code};
+use super::kind::{FileKind, contains_share_code, has_only_comments};
 use super::script::ScriptText;
 use super::slides::with_compile_host;
 use crate::error::CliError;
@@ -281,6 +281,7 @@ fn resolve_piped_input(save_folders: &SaveFolders, name: &str) -> Result<Resolve
             let code = pack_own_lecture(&text).map_err(|error| CliError::Share(error.to_string()))?;
             RunSubject::Code(code)
         }
+        FileKind::Unknown if has_only_comments(&text) => return Err(empty_file_error(name)),
         FileKind::Save | FileKind::SceneList | FileKind::Unknown => {
             RunSubject::Loaded(Box::new(save_folders.parse_piped_save(&text, name)?))
         }
@@ -331,15 +332,27 @@ fn resolve_file_contents(
         ),
         FileKind::Configuration => suggest(file, "--config", "a configuration"),
         FileKind::Unknown => {
+            if has_only_comments(&text) {
+                return Err(empty_file_error(&file));
+            }
+
             // Leave a broken save to its parser, which names the line of the mistake.
             let has_ron_extension = Path::new(&file).extension() == Some("ron".as_ref());
-            if text.trim().is_empty() || has_ron_extension {
+            if has_ron_extension {
                 return Ok(None);
             }
             return Err(unknown_file_error(save_folders, &file, &text));
         }
     };
     Ok(Some(resolved))
+}
+
+/// Returns the error for a file without content, which may be meant as a script or as a save.
+fn empty_file_error(file: &str) -> CliError {
+    CliError::Usage(format!(
+        "{} has no command and no cluster. A script has one command in each line, as in: write x=1",
+        neutralised(file)
+    ))
 }
 
 /// Returns the error for a file of no known kind, with a guess at what the user meant.
@@ -351,10 +364,11 @@ fn unknown_file_error(save_folders: &SaveFolders, file: &str, text: &str) -> Cli
 
     // A single line is more likely a mistyped command than a log.
     if text.trim().lines().count() == 1
-        && let Ok(script) =
-            with_compile_host(save_folders, file, |host| ParsedCommandScript::parse(text, host))
+        && let Ok(mistake) = with_compile_host(save_folders, file, |host| {
+            ParsedCommandScript::find_syntax_mistake(text, host)
+        })
     {
-        let problem = match script.findings.first() {
+        let problem = match mistake {
             Some(mistake) => mistake.to_string(),
             None => "This command needs the screen, or the prompt: raft-play --repl".to_owned(),
         };

@@ -73,7 +73,9 @@ fn find_rule_by_synonym(text: &str) -> Option<Rule> {
 /// Returns e.g. ``There is no rule `one-vote-per`. Did you mean `one-vote-per-term`?``
 fn format_unknown_rule_error(text: &str) -> String {
     let rule_names: Vec<&str> = Rule::ALL.iter().copied().map(Rule::word).collect();
-    let suggestion = find_only_name_containing(text, &rule_names)
+    let suggestion = find_rule_among_words(text)
+        .map(Rule::word)
+        .or_else(|| find_only_name_containing(text, &rule_names))
         .or_else(|| nearest(text, rule_names.iter().copied()))
         .or_else(|| find_name_with_most_shared_words(text, &rule_names));
 
@@ -86,6 +88,22 @@ fn format_unknown_rule_error(text: &str) -> String {
             Rule::OneVotePerTerm.word()
         ),
     }
+}
+
+/// Returns the rule whose name or synonym is the longest run of words in `text`, e.g. `majority` for
+/// `the majority rule`.
+fn find_rule_among_words(text: &str) -> Option<Rule> {
+    const WORDS_MAX: usize = 12;
+
+    let words: Vec<&str> = text.split(['-', '_', ' ']).take(WORDS_MAX).collect();
+    let mut runs = (1..=words.len()).rev().flat_map(|length| words.windows(length));
+    runs.find_map(|run| {
+        let name = run.concat();
+        let mut rules = Rule::ALL.iter().copied();
+        rules
+            .find(|rule| is_same_name(rule.word(), &name))
+            .or_else(|| find_rule_by_synonym(&name))
+    })
 }
 
 /// Returns the name that contains `text`, ignoring case and separators, if exactly one name does.

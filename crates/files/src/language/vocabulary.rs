@@ -36,7 +36,7 @@ pub struct CommandLookupEntry {
 
 impl CommandLookupEntry {
     /// Returns the main name, followed by the aliases.
-    fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
+    pub fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         [self.name].into_iter().chain(self.aliases.iter().copied())
     }
 }
@@ -130,7 +130,7 @@ pub enum CommandLookupError {
 fn format_unknown_command_hint(similar_name: Option<&str>) -> String {
     match similar_name {
         Some(name) => format!("Did you mean `{name}`?"),
-        None => "`raft-play grade --words` lists them".to_owned(),
+        None => "Try `write x=1`, `crash leader` or `heal`. `raft-play grade --words` lists all".to_owned(),
     }
 }
 
@@ -178,6 +178,11 @@ impl CommandVocabulary {
                 names: candidates.iter().map(|entry| entry.name).collect(),
             }),
         }
+    }
+
+    /// True if `word` is no name and no alias, but the beginning of exactly one command's.
+    pub fn is_abbreviation(&self, word: &str) -> bool {
+        self.find_by_name(word).is_none() && self.find_all_by_prefix(word).len() == 1
     }
 
     /// Returns the error for a word that begins no name and no alias.
@@ -379,8 +384,14 @@ impl CommandVocabulary {
 
         // Otherwise the first word must be a name, an alias or a unique prefix.
         let (first_word, arguments) = split_command_and_arguments(&cleaned_line);
-        let entry = self.find_by_name_or_prefix(first_word)?;
-        Ok(CanonicalLine::new(entry, arguments))
+        match self.find_by_name_or_prefix(first_word) {
+            Ok(entry) => Ok(CanonicalLine::new(entry, arguments)),
+            // The keyword alone says little if other words follow: `delete disk 2` is no `remove`.
+            Err(CommandLookupError::WrongArguments { word, .. }) if !arguments.is_empty() => {
+                Err(CommandLookupError::WrongArguments { word, name: None })
+            }
+            Err(error) => Err(error),
+        }
     }
 }
 

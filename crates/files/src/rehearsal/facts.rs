@@ -64,30 +64,36 @@ pub fn explain_unmet_condition(
     cluster: &ClusterView,
     names: &ServerNames,
 ) -> RehearsalError {
+    // Some conditions can never hold in a cluster of this size.
+    let server_count = cluster.nodes.len() as u64;
+    if let Some(condition) = condition
+        && let Some(reason) = condition.impossible_with(&(server_count..=server_count))
+    {
+        let reason = names.replace_usual_names(&reason);
+        return RehearsalError::Unreadable(format!("This can't happen: {reason}"));
+    }
+
+    let instead = match condition {
+        Some(condition) => describe_actual_state(condition, cluster, names),
+        None => summarize_cluster(cluster, names),
+    };
+    RehearsalError::Unmet { instead }
+}
+
+/// Describes a cluster that does not meet `condition`, beginning with the parts of the state that
+/// the condition is about. Returns e.g. `x=1 is in no log, no server leads`.
+pub fn describe_actual_state(condition: &Condition, cluster: &ClusterView, names: &ServerNames) -> String {
     let mut clauses = Vec::new();
-
-    if let Some(condition) = condition {
-        // Some conditions can never hold in a cluster of this size.
-        let server_count = cluster.nodes.len() as u64;
-        if let Some(reason) = condition.impossible_with(&(server_count..=server_count)) {
-            let reason = names.replace_usual_names(&reason);
-            return RehearsalError::Unreadable(format!("This can't happen: {reason}"));
-        }
-
-        // Start with the parts of the state that the condition is about.
-        for fact in condition.facts() {
-            if let Some(clause) = describe_state_relevant_to(fact, cluster, names)
-                && !clauses.contains(&clause)
-            {
-                clauses.push(clause);
-            }
+    for fact in condition.facts() {
+        if let Some(clause) = describe_state_relevant_to(fact, cluster, names)
+            && !clauses.contains(&clause)
+        {
+            clauses.push(clause);
         }
     }
 
     clauses.push(summarize_cluster(cluster, names));
-    RehearsalError::Unmet {
-        instead: clauses.join(", "),
-    }
+    clauses.join(", ")
 }
 
 /// Returns e.g. `S2 refuses this, because it does not lead`, or `None` if the record is not a
@@ -130,6 +136,14 @@ fn describe_state_relevant_to(fact: &Fact, cluster: &ClusterView, names: &Server
                 Some((_, value)) => format!("{key} is {value} at {server}"),
                 None => format!("{server} has no value of {key}"),
             }
+        }
+        // The summary names leaders, candidates and stopped servers.
+        Fact::Leads(id, _) => {
+            let node = cluster.node(*id)?;
+            if !node.is_up() || !matches!(node.role, RoleView::Follower { .. }) {
+                return None;
+            }
+            format!("{} is a follower in term {}", names.of(*id), node.term)
         }
         Fact::ReachedAt(_, id) => {
             let term = cluster.node(*id)?.term;

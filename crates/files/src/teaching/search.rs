@@ -136,6 +136,11 @@ impl SearchArticle {
         self.hidden_terms.add_text(text);
     }
 
+    /// Returns true if the article defines a word or a guarantee.
+    pub const fn is_definition(&self) -> bool {
+        matches!(self.kind, ArticleKind::Definition)
+    }
+
     /// Returns the term counts of each passage, of each name, and of the hidden texts.
     fn all_term_counts(&self) -> impl Iterator<Item = &SearchTermCounts> {
         let passage_terms = self.passages.iter().map(|passage| &passage.terms);

@@ -32,7 +32,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use raft_play_syntax::skip_blank;
-use raft_simulator::playground::ClusterView;
+use raft_simulator::playground::{ClusterView, Command};
 
 pub use self::check::{
     find_notes_without_slides, find_scene_note_line, find_scenes_with_omitted_notes,
@@ -40,6 +40,7 @@ pub use self::check::{
 };
 pub use self::compile::{
     ClusterSetup, ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat,
+    is_script_command,
 };
 pub use self::content::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
@@ -60,7 +61,7 @@ pub(crate) use self::transcript::extract_slide_transcripts;
 pub use self::write::{
     ExportedLecture, FirstSlideMoment, LectureExportError, export_run_as_lecture, has_exportable_bookmarks,
 };
-use crate::language::{CanonicalLine, LineReading};
+use crate::language::{CanonicalLine, LineReading, ParseContext};
 use crate::save::SavedRun;
 use crate::teaching::lecture;
 use crate::teaching::lecture::Lecture;
@@ -113,6 +114,18 @@ pub struct CompiledLecture {
 pub trait LectureCompileHost {
     /// Resolves an alias or an abbreviation in a typed line to the command's main name.
     fn canonicalize_line(&self, typed: &str, reading: LineReading) -> Result<CanonicalLine, String>;
+
+    /// Returns `problem`, the error for the line `typed`, with advice on what to write instead.
+    /// `permits` is false for commands that the script's task forbids.
+    fn explain_refusal(
+        &self,
+        _typed: &str,
+        problem: &str,
+        _context: &ParseContext<'_>,
+        _permits: &dyn Fn(&[Command]) -> bool,
+    ) -> String {
+        problem.to_owned()
+    }
 
     /// Validates a command that is neither about the cluster nor about time, such as `speed 2`.
     /// It must change only the view.

@@ -3,11 +3,13 @@
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::rehearsal::describe_actual_state;
 use raft_play_files::save::script::Script;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldError, WorldOptions, WrongStep,
+    Command, HostKind, ProgramSource, ServerNames, Settings, TimedCommand, World, WorldError, WorldOptions,
+    WrongStep,
 };
 
 use super::stages::{LabTestSituation, first_stage_enforcing};
@@ -200,7 +202,7 @@ impl LabTestSituation {
     }
 
     /// Executes `commands`, and checks each fact at its time. Stops at the first failure, and
-    /// describes it, e.g. `This should be true now, but is not: S1 leads term 1`.
+    /// describes it, e.g. `Expected: S1 leads term 1. Instead, no server leads, S1 campaigns in term 1`.
     ///
     /// Counts the executed commands in `executed_count`. If `can_check_facts` is false, only a
     /// violated guarantee is a failure, and refused commands are skipped.
@@ -237,8 +239,10 @@ impl LabTestSituation {
             }
 
             let condition: Condition = fact.parse().expect("the situations have valid conditions");
-            if can_check_facts && !Watch::new(condition).is_met(&world.snapshot(), &[]) {
-                return Some(format!("This should be true now, but is not: {fact}"));
+            let cluster = world.snapshot();
+            if can_check_facts && !Watch::new(condition.clone()).is_met(&cluster, &[]) {
+                let actual_state = describe_actual_state(&condition, &cluster, ServerNames::usual());
+                return Some(format!("Expected: {fact}. Instead, {actual_state}"));
             }
         }
         None

@@ -12,7 +12,7 @@ use raft_simulator::playground::Command;
 
 use super::activity_handlers::{hand_in, lecture, recovery, refresh, sharing, slides, time};
 use super::handlers::{
-    commands, dialogs, exports, homework, links, log_cursor, messages, panes, quitting, travel,
+    commands, dialogs, exports, homework, links, log_cursor, messages, panes, quitting, refusal, travel,
 };
 use super::navigator::excursion;
 use super::windows::input::{FollowUp, LineEdit, OverlayInput};
@@ -99,6 +99,20 @@ impl<W: Playable> App<W> {
         self.workspace.typed_verb = None;
     }
 
+    /// Executes a line that comes from a key binding or from the web page, and explains its refusal.
+    fn parse_and_dispatch_line(&mut self, text: &str) {
+        match palette::parse_line(text, &self.workspace.command_scope()) {
+            Ok(line) => self.dispatch_typed_line(line),
+            Err(error) => self.workspace.show_error(error),
+        }
+
+        let cx = &mut self.workspace;
+        if let Some(mut toast) = cx.view.toast.take_if(|toast| toast.is_error) {
+            toast.text = refusal::explain_refused_line(cx, text, &toast.text, |_| true);
+            cx.view.toast = Some(toast);
+        }
+    }
+
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
     fn call_handler(&mut self, action: Action) -> Option<FollowUp> {
         let cx = &mut self.workspace;
@@ -148,10 +162,7 @@ impl<W: Playable> App<W> {
             Action::Propose { to, command } => {
                 commands::propose(cx, to, &command);
             }
-            Action::Words(text) => match palette::parse_line(&text, &cx.command_scope()) {
-                Ok(line) => self.dispatch_typed_line(line),
-                Err(error) => cx.show_error(error),
-            },
+            Action::Words(text) => self.parse_and_dispatch_line(&text),
             Action::Ask(DialogKind::Point) => {
                 self.reveal_last_entry();
                 routing::open_overlay(&mut self.workspace, &mut self.input_histories, DialogKind::Point);

@@ -11,5 +11,6 @@ pub(crate) mod messages;
 pub(crate) mod panes;
 pub(crate) mod quitting;
 pub(crate) mod reachability;
+pub(crate) mod refusal;
 pub(crate) mod saving;
 pub(crate) mod travel;

@@ -15,7 +15,8 @@ use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;
 use super::activity_handlers::{recovery, refresh, slides, time};
-use super::handlers::travel;
+use super::handlers::{refusal, travel};
+use super::repl::works_at_prompt;
 use crate::cluster::session::{Playable, RewindableCluster, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
@@ -196,9 +197,13 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         let is_question = text.ends_with('?');
-        let advice = "Try `help commands` or `help WORDS`";
-        let line = palette::canonicalize_line(&text, &self.command_scope(), advice)
-            .map_err(|problem| to_line_error(advise_if_key_or_question(&text, problem)))?;
+        let line = match palette::canonicalize_line(&text, &self.command_scope()) {
+            Ok(line) => line,
+            Err(problem) => {
+                let problem = advise_if_key(&text).unwrap_or_else(|| self.explain_refusal(&text, &problem));
+                return Err(to_line_error(problem));
+            }
+        };
 
         // In free text, such as a note, `#` begins no comment.
         if palette::has_free_text_argument(&line) {
@@ -212,11 +217,18 @@ impl<'a, W: Playable> LineRunner<'a, W> {
                 let problem = problem.trim_end_matches('.');
                 return Err(to_line_error(format!("{problem}. {HOW_TO_ASK}")));
             }
-            Err(problem) => return Err(to_line_error(problem)),
+            Err(problem) => return Err(to_line_error(self.explain_refusal(&text, &problem))),
         };
         let action = self.apply_script_defaults(parsed.action, &line);
         let action = action.map_err(to_line_error)?;
         Ok(Some(TypedLine { action, ..parsed }))
+    }
+
+    /// Returns `problem`, the error for the line `typed`, with advice on what to type instead.
+    fn explain_refusal(&self, typed: &str, problem: &str) -> String {
+        let cx = &self.app.workspace;
+        let host_supports = |action: &Action| !cx.toast_state.is_at_prompt || works_at_prompt(action);
+        refusal::explain_refused_line(cx, typed, problem, host_supports)
     }
 
     /// Parses a line. For a cluster command, first lets time run until the command
@@ -316,7 +328,10 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         self.refresh_and_collect_toasts();
         match refusal {
-            Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
+            Some(toast) => Err(LineError::new(
+                &parsed.text,
+                self.explain_refusal(&parsed.text, &toast.text),
+            )),
             None => Ok(()),
         }
     }
@@ -508,16 +523,10 @@ fn validate_and_extract_command(raw_line: &str) -> Result<String, String> {
     Ok(command)
 }
 
-/// Returns the error for a line that names no command. If the line is the name of a key or a
-/// question, the error gives advice for that. Otherwise it is `parse_error`.
-fn advise_if_key_or_question(text: &str, parse_error: String) -> String {
-    if let Some(command) = find_command_for_key(text)
-        && !palette::needs_full_screen(command)
-    {
-        return format!("That is a key of the full screen. Here, type `{command}`");
-    }
-    if text.ends_with('?') {
-        return format!("That is not a command. {HOW_TO_ASK}");
-    }
-    parse_error
+/// Returns the command to type, if a line is the name of a key whose command works at the prompt.
+fn advise_if_key(text: &str) -> Option<String> {
+    let command = find_command_for_key(text).filter(|command| !palette::needs_full_screen(command))?;
+    Some(format!(
+        "That is a key of the full screen. Here, type `{command}`"
+    ))
 }

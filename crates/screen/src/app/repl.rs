@@ -13,6 +13,7 @@ use raft_play_files::save::Overwrite;
 use raft_simulator::playground::{Command, ServerNames};
 
 use self::printed::PrintedSoFar;
+pub(super) use self::topic::works_at_prompt;
 use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::activity_handlers::{lecture, time};

@@ -11,12 +11,17 @@ use tui_input::Input;
 
 mod answer;
 mod commands;
+mod guess;
 mod lookup;
+mod place;
+mod refusal;
 mod scope;
 mod search;
 
 pub(crate) use self::answer::{CommandFeedback, prepare_command_feedback, preview_surprising_line};
 pub(crate) use self::lookup::{canonicalize_line, canonicalize_line_without_scope};
+pub(crate) use self::place::CommandPlace;
+pub(crate) use self::refusal::explain_refusal;
 pub(crate) use self::scope::CommandScope;
 pub(crate) use self::search::{
     describe_misspelled_query_words, is_command_list_query, list_commands_by_topic, search_help,

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::language::{CanonicalLine, LineReading};
+use raft_play_files::language::{CanonicalLine, LineReading, ParseContext};
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::ShareError;
@@ -11,9 +11,9 @@ use raft_play_files::teaching::lookup::find_distant_save_warning;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
 use raft_play_files::teaching::slides::{
     AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
-    find_included_lecture_text, is_own_lecture_code,
+    find_included_lecture_text, is_own_lecture_code, is_script_command,
 };
-use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
+use raft_simulator::playground::{ClusterView, Command, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
 
 use super::error::FileError;
@@ -24,11 +24,14 @@ use crate::cluster::progress::Watcher;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::notes;
 use crate::draw::slide::SlideLayout;
-use crate::input::palette::{self, CommandScope};
+use crate::input::palette::{self, CommandPlace, CommandScope};
 use crate::state::action::Action;
 use crate::state::servers::Servers;
 use crate::state::slide::{LectureSlides, ShownSlide, SlidePosition};
 use crate::state::view::{Host, Selection, View};
+
+/// The commands of the screen that a lecture or a script can have.
+const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
 /// The text of an open Markdown lecture.
 #[derive(Clone, Debug)]
@@ -112,18 +115,33 @@ struct LectureCompileEnvironment<'a> {
 
 impl LectureCompileHost for LectureCompileEnvironment<'_> {
     fn canonicalize_line(&self, typed: &str, reading: LineReading) -> Result<CanonicalLine, String> {
-        palette::canonicalize_line_without_scope(
-            typed,
-            reading,
-            "`raft-play grade --words` lists the commands",
-        )
+        palette::canonicalize_line_without_scope(typed, reading)
+    }
+
+    fn explain_refusal(
+        &self,
+        typed: &str,
+        problem: &str,
+        context: &ParseContext<'_>,
+        permits: &dyn Fn(&[Command]) -> bool,
+    ) -> String {
+        let names = context.names.display_names();
+        let place = CommandPlace {
+            scope: CommandScope {
+                names: &names,
+                machine_vtable: context.machine_vtable,
+                ..build_script_scope(context.cluster)
+            },
+            supports: &|name, _| is_script_command(name) || VIEW_COMMANDS.contains(&name),
+            permits,
+        };
+        palette::explain_refusal(typed, problem, &place)
     }
 
     /// Checks that `line` is a valid command for the view, such as `speed 2`.
     fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `status`, `fields`, `zoom`, `node` and `speed`. The prompt of `--repl` has the others";
-        const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
         let command_name = line.split(' ').next().unwrap_or_default();
         if !VIEW_COMMANDS.contains(&command_name) {
@@ -147,10 +165,9 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
     }
 }
 
-/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`.
-pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
-    let scope = CommandScope {
-        // The lecture compiler has already replaced custom server names with the usual ones.
+/// Returns the scope of a line in a lecture or a script, for the key-value store and the usual names.
+fn build_script_scope(cluster: &ClusterView) -> CommandScope<'_> {
+    CommandScope {
         names: ServerNames::usual(),
         machine_vtable: MachineVtable::key_value(),
         cluster,
@@ -159,7 +176,13 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         command_prefix: CommandPrefix::Colon,
         host: Host::Terminal,
         servers: Servers::Simulated,
-    };
+    }
+}
+
+/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`.
+pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
+    // The lecture compiler has already replaced custom server names with the usual ones.
+    let scope = build_script_scope(cluster);
 
     match palette::parse_line(line, &scope)?.action {
         Action::ToggleFields => view.shows_fields = !view.shows_fields,

@@ -2,7 +2,7 @@
 
 use super::spelling::UnstemmedQueryWords;
 use super::terms::{SearchTermCounts, expand_with_synonyms};
-use super::{ArticleName, SearchArticle, count_to_f64};
+use super::{ArticleName, ArticlePassage, SearchArticle, count_to_f64};
 
 /// The base weight of a single word.
 const WORD_WEIGHT: f64 = 1.0;
@@ -81,6 +81,15 @@ impl SearchQuery {
         let matched_words = self.words.iter().filter(|word| word.occurs_in_article(article));
         let matched_weight: f64 = matched_words.map(|word| word.weight).sum();
         matched_weight / total_weight
+    }
+
+    /// Returns true if each typed word, or a synonym of it, is in `passage` or in a name of `article`.
+    pub(super) fn has_all_words_in(&self, article: &SearchArticle, passage: &ArticlePassage) -> bool {
+        let has_term = |term: &String| {
+            passage.terms.count(term) > 0 || article.names.iter().any(|name| name.terms.count(term) > 0)
+        };
+        let mut words = self.typed_terms.words();
+        words.all(|word| expand_with_synonyms(word).iter().any(has_term))
     }
 
     /// Returns true if the query has exactly the terms of one of the article's names.

@@ -46,12 +46,18 @@ pub struct SearchHit<'a> {
     pub text: String,
     /// The place that the passage comes from.
     pub target: Option<&'a SearchTarget>,
+    /// The score by which the hits are sorted. It is comparable only within one search.
+    pub score: f64,
+    /// True if the passage and the article's names contain every word of the question, without any
+    /// completion or correction.
+    pub has_all_words: bool,
 }
 
 /// The best passage of an article, with the score by which the article is ranked.
 struct ScoredPassage<'a> {
     score: f64,
     article_index: usize,
+    article: &'a SearchArticle,
     passage: &'a ArticlePassage,
 }
 
@@ -68,6 +74,7 @@ pub fn search_articles<'a>(
             ranking.push(ScoredPassage {
                 score: passage_score * compute_article_score_multiplier(article, &query),
                 article_index,
+                article,
                 passage,
             });
         }
@@ -79,6 +86,8 @@ pub fn search_articles<'a>(
     ranking.retain(|scored| scored.score > cutoff);
 
     ranking.into_iter().map(move |scored| SearchHit {
+        score: scored.score,
+        has_all_words: query.has_all_words_in(scored.article, scored.passage),
         article_index: scored.article_index,
         text: select_best_excerpt(&scored.passage.sentences, &query),
         target: scored.passage.target.as_ref(),

@@ -10,9 +10,9 @@ use std::sync::Arc;
 
 use raft_server::machine::{Inspect, KeyValue};
 
-pub use self::block::ClusterSetup;
 pub(super) use self::block::ClusterSlideSource;
 use self::block::PlayedCommandBlock;
+pub use self::block::{ClusterSetup, is_script_command};
 pub(super) use self::parts::DEEPEST_SECTION_LEVEL;
 use self::parts::{LecturePartDraft, PartVisibility};
 pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};

@@ -37,6 +37,14 @@ pub(super) enum PrintedPane {
     Window,
 }
 
+/// True if the prompt can execute `action`, without the full screen and without further input.
+pub(in crate::app) fn works_at_prompt(action: &Action) -> bool {
+    !matches!(
+        ReplReplyKind::from_action(action),
+        ReplReplyKind::Incomplete | ReplReplyKind::NeedsScreen
+    )
+}
+
 impl ReplReplyKind {
     /// Decides how the prompt handles the action of a parsed line.
     #[expect(clippy::too_many_lines, reason = "one line for each action")]

@@ -5,7 +5,7 @@ use raft_play_files::lesson::CommandKind;
 
 use super::input::{ClosedPalette, FollowUp};
 use super::why;
-use crate::app::handlers::homework;
+use crate::app::handlers::{homework, refusal};
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette::{self, CommandFeedback, CommandScope};
@@ -43,7 +43,10 @@ pub(super) fn with_palette<W: Playable, T>(
 
 /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
 pub(super) fn submit_palette_line<W: Playable>(cx: &mut Workspace<W>) -> Option<FollowUp> {
-    let typed_line = with_palette(cx, palette::handle_enter).flatten()?;
+    let Some(typed_line) = with_palette(cx, palette::handle_enter)? else {
+        explain_palette_error(cx);
+        return None;
+    };
     let Some(Overlay::Palette(palette)) = cx.view.overlay.take() else {
         return None;
     };
@@ -56,6 +59,19 @@ pub(super) fn submit_palette_line<W: Playable>(cx: &mut Workspace<W>) -> Option<
     }
     let closed_palette = ClosedPalette { palette, feedback };
     Some(FollowUp::RunLine(typed_line, Box::new(closed_palette)))
+}
+
+/// Adds advice to the error of the open palette, if the error is about the typed line.
+fn explain_palette_error<W: Playable>(cx: &mut Workspace<W>) {
+    let Some(Overlay::Palette(palette)) = &cx.view.overlay else {
+        return;
+    };
+    let (Some(problem), None) = (&palette.error, palette.selected) else {
+        return;
+    };
+
+    let explanation = refusal::explain_refused_line(cx, palette.input.value(), problem, |_| true);
+    with_palette(cx, |palette, _| palette.error = Some(explanation));
 }
 
 /// Shows the window that the palette has replaced, so that an export includes it.
@@ -125,6 +141,7 @@ fn reopen_palette_if_refused<W: Playable>(cx: &mut Workspace<W>, mut palette: Pa
     if let Some(toast) = refusal {
         palette.error = Some(toast.text);
         cx.view.overlay = Some(Overlay::Palette(palette));
+        explain_palette_error(cx);
     }
 }
 

@@ -243,6 +243,13 @@ impl PaletteCommand {
         FREE_TEXT_COMMANDS.contains(&self.name)
     }
 
+    /// True if the command refuses words that it does not understand. Only then does a successful
+    /// parse suggest that the words were meant for this command.
+    pub(super) fn validates_arguments(&self) -> bool {
+        // A condition is never reworded, but it has a grammar.
+        !self.to_lookup_entry().takes_text || self.name == "until"
+    }
+
     const fn with_aliases(self, aliases: &'static [&'static str]) -> Self {
         Self { aliases, ..self }
     }

@@ -11,9 +11,6 @@ use raft_simulator::playground::{MachineVtable, NodeView};
 use super::commands::PaletteCommand;
 use super::scope::{CommandScope, commands_for_machine};
 
-/// The end of the error for an unknown command.
-const PALETTE_ADVICE: &str = "↓ selects one from the list.";
-
 /// The synonyms of the screen's commands. The `language` module has those of cluster commands.
 static SYNONYMS: &[CommandSynonym] = &[
     means("play|resume|continue|unpause|start-time|start-simulation", "run"),
@@ -116,7 +113,7 @@ pub(super) fn find_command_by_prefix(
     let vocabulary = build_vocabulary(vtable);
     let lookup_entry = vocabulary
         .find_by_name_or_prefix(prefix)
-        .map_err(|error| format_lookup_error(error, PALETTE_ADVICE, vtable))?;
+        .map_err(|error| format_lookup_error(&error))?;
 
     let command = find_command_by_name(lookup_entry.name, vtable);
     Ok(command.expect("the vocabulary consists of these words"))
@@ -127,20 +124,14 @@ pub(super) fn identify_command(
     typed: &str,
     scope: &CommandScope<'_>,
 ) -> Result<(&'static PaletteCommand, CanonicalLine), String> {
-    let line = canonicalize_line(typed, scope, PALETTE_ADVICE)?;
+    let line = canonicalize_line(typed, scope)?;
     let command = find_command_by_name(line.name, scope.machine_vtable)
         .expect("the vocabulary consists of these words");
     Ok((command, line))
 }
 
 /// Resolves the alias, abbreviation or synonym in a typed line, e.g. `kill 2` to `crash 2`.
-///
-/// `advice` is appended to the error for an unknown command.
-pub(crate) fn canonicalize_line(
-    typed: &str,
-    scope: &CommandScope<'_>,
-    advice: &str,
-) -> Result<CanonicalLine, String> {
+pub(crate) fn canonicalize_line(typed: &str, scope: &CommandScope<'_>) -> Result<CanonicalLine, String> {
     let translate_to = |name, arguments: &str| CanonicalLine {
         name,
         arguments: arguments.to_owned(),
@@ -156,55 +147,33 @@ pub(crate) fn canonicalize_line(
         Ok(line) => Ok(line),
         // The name of an included scene opens that scene.
         Err(_) if shipped_names().any(|name| name == trimmed) => Ok(translate_to("open", trimmed)),
-        Err(error) => Err(format_lookup_error(error, advice, scope.machine_vtable)),
+        Err(error) => Err(format_lookup_error(&error)),
     }
 }
 
 /// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lecture file.
-///
-/// `advice` is appended to the error for an unknown command.
 pub(crate) fn canonicalize_line_without_scope(
     typed: &str,
     reading: LineReading,
-    advice: &str,
 ) -> Result<CanonicalLine, String> {
     let vocabulary = CommandVocabulary {
         reading,
         ..build_vocabulary(MachineVtable::key_value())
     };
     let line = vocabulary.resolve_line(typed);
-    line.map_err(|error| format_lookup_error(error, advice, MachineVtable::key_value()))
+    line.map_err(|error| format_lookup_error(&error))
 }
 
-/// Returns e.g. ``Unknown command `crsh`. Did you mean `crash`?``. If no command is similar,
-/// `advice` replaces the suggestion.
-fn format_lookup_error(error: CommandLookupError, advice: &str, vtable: &'static MachineVtable) -> String {
+/// Returns e.g. ``Unknown command `crsh` ``. The search for advice is too slow for each keystroke,
+/// so [`explain_refusal`](super::explain_refusal) adds it only when the error is shown.
+fn format_lookup_error(error: &CommandLookupError) -> String {
     match error {
         CommandLookupError::Unknown { word, .. } if word.is_empty() => {
             "Type a command, or select one with ↓.".to_owned()
         }
-        CommandLookupError::Unknown { word, near: None } => {
-            format!("Unknown command `{}`. {advice}", brief(&word))
-        }
-        CommandLookupError::Unknown {
-            word,
-            near: Some(similar_name),
-        } => {
-            format!(
-                "Unknown command `{}`. Did you mean `{similar_name}`?",
-                brief(&word)
-            )
-        }
-        CommandLookupError::WrongArguments { word, name } => {
-            let hint = match name.and_then(|name| find_command_by_name(name, vtable)) {
-                Some(command) => format!(
-                    "Did you mean `{}`? {}",
-                    command.name,
-                    command.format_usage(vtable)
-                ),
-                None => advice.to_owned(),
-            };
-            format!("`{}` has missing or wrong arguments. {hint}", brief(&word))
+        CommandLookupError::Unknown { word, .. } => format!("Unknown command `{}`", brief(word)),
+        CommandLookupError::WrongArguments { word, .. } => {
+            format!("`{}` has missing or wrong arguments", brief(word))
         }
         CommandLookupError::Ambiguous { .. }
         | CommandLookupError::Unclear(_)

@@ -22,6 +22,8 @@ pub(super) const ALL_COMMANDS_QUERY: &str = "commands";
 const MAX_TEXT_RESULTS: usize = 12;
 /// The minimum length of a query for the full-text search. A shorter one can only name a key.
 const MIN_QUERY_CHARS: usize = 2;
+/// The share of the best command's score above which another command is just as likely meant.
+const RIVAL_SCORE_SHARE: f64 = 0.8;
 
 /// A command, and the text in which the full-text search looks for it.
 struct IndexedCommand {
@@ -102,6 +104,44 @@ pub(crate) fn search_help(query: &str, keys: &[KeyHint], scope: &CommandScope<'_
     results
 }
 
+/// Returns the name of the command that `query` describes: its description and its other names
+/// contain every word, and no other such command ranks nearly as high.
+pub(super) fn find_best_command(query: &str) -> Option<&'static str> {
+    let articles = list_command_and_teaching_articles();
+    let mut commands = search_articles(query, &articles)
+        .filter(|hit| hit.has_all_words)
+        .filter_map(|hit| Some((COMMAND_INDEX.get(hit.article_index)?.command.name, hit.score)));
+
+    let (name, score) = commands.next()?;
+    let has_rival = commands.any(|(_, other_score)| other_score > RIVAL_SCORE_SHARE * score);
+    (!has_rival).then_some(name)
+}
+
+/// The kind of the first result of a search.
+pub(super) enum BestSearchResult {
+    /// An entry of the glossary that has every word of the query.
+    Definition,
+    Other,
+}
+
+/// Returns the kind of the best result for `query`, or `None` if the search finds nothing.
+pub(super) fn find_best_result(query: &str) -> Option<BestSearchResult> {
+    let articles = list_command_and_teaching_articles();
+    let hit = search_articles(query, &articles).next()?;
+
+    if hit.has_all_words && articles[hit.article_index].is_definition() {
+        Some(BestSearchResult::Definition)
+    } else {
+        Some(BestSearchResult::Other)
+    }
+}
+
+/// Returns the articles of [`COMMAND_INDEX`] in its order, followed by the teaching material.
+fn list_command_and_teaching_articles() -> Vec<&'static SearchArticle> {
+    let command_articles = COMMAND_INDEX.iter().map(|indexed| &indexed.article);
+    command_articles.chain(teaching_articles()).collect()
+}
+
 /// Returns a result for each hint that has a key called `name`, e.g. `c` or `space`.
 fn find_keys_named(name: &str, keys: &[KeyHint]) -> Vec<SearchResult> {
     // Case matters only for single characters, because `c` and `C` are different keys.
@@ -154,12 +194,8 @@ pub(crate) fn describe_misspelled_query_words(query: &str, keys: &[KeyHint]) -> 
     }
 
     let key_articles = keys_to_articles(keys);
-    let command_articles = COMMAND_INDEX.iter().map(|indexed| &indexed.article);
-    let articles: Vec<&SearchArticle> = teaching_articles()
-        .iter()
-        .chain(command_articles)
-        .chain(&key_articles)
-        .collect();
+    let mut articles = list_command_and_teaching_articles();
+    articles.extend(&key_articles);
     format_spelling_notice(query, &articles)
 }
 

@@ -56,9 +56,26 @@ pub(super) enum ScriptStatement {
     Ron(Command),
     /// A command that changes only the view, such as `speed 2`.
     View(String),
+    /// The error for a line that does not parse. It is reported when the block is played, because
+    /// its advice depends on the cluster and the task.
+    Invalid(String),
+}
+
+/// True if the compiler itself executes the command with this main name. All others go to the host,
+/// as view commands.
+pub fn is_script_command(name: &str) -> bool {
+    const STATEMENTS: [&str; 8] = [
+        "nodes", "logs", "open", "without", "seed", "figure-2", "until", "wait",
+    ];
+    STATEMENTS.contains(&name) || find_verb_by_name(name).is_some()
 }
 
 impl ScriptStatement {
+    /// False for a line that does not parse.
+    pub(super) const fn is_valid(&self) -> bool {
+        !matches!(self, Self::Invalid(_))
+    }
+
     /// True if the statement describes a new cluster.
     const fn is_cluster_setup(&self) -> bool {
         matches!(
@@ -71,7 +88,7 @@ impl ScriptStatement {
 /// Statements, each with its source line.
 pub(super) type ScriptStatements<'a> = Vec<(&'a CommandBlockLine, ScriptStatement)>;
 
-/// The valid statements of a command block.
+/// The statements of a command block.
 pub(super) struct ParsedCommandBlock<'a> {
     /// The leading statements that describe a new cluster. Empty if the block keeps the current one.
     pub(super) header: ScriptStatements<'a>,
@@ -91,7 +108,7 @@ pub struct ClusterSetup {
 }
 
 impl LectureCompiler<'_> {
-    /// Parses the lines of a block. Reports and skips the invalid ones.
+    /// Parses the lines of a block.
     ///
     /// For `nodes 3`, `seed 7` and `write x=1`, the first two are the header and the last the body.
     pub(super) fn parse_block<'a>(&mut self, lines: &'a [CommandBlockLine]) -> ParsedCommandBlock<'a> {
@@ -103,15 +120,18 @@ impl LectureCompiler<'_> {
             }
         }
 
+        // An invalid line does not end the header, or the lines after it would seem misplaced.
         let header_len = statements
             .iter()
-            .take_while(|(_, statement)| statement.is_cluster_setup())
+            .take_while(|(_, statement)| statement.is_cluster_setup() || !statement.is_valid())
             .count();
-        let body = statements.split_off(header_len);
-        let header = statements;
+        let header: ScriptStatements<'_> = statements
+            .extract_if(..header_len, |(_, statement)| statement.is_valid())
+            .collect();
+        let body = statements;
 
         if let [(_, ScriptStatement::Story(rule))] = &header[..]
-            && let Some((line, _)) = body.first()
+            && let Some((line, _)) = body.iter().find(|(_, statement)| statement.is_valid())
         {
             let problem =
                 format!("Nothing can follow `without` in its block. `break {rule}` acts on your own cluster");
@@ -171,6 +191,13 @@ impl LectureCompiler<'_> {
             );
         }
 
+        Ok(self
+            .parse_typed_line(line)
+            .unwrap_or_else(ScriptStatement::Invalid))
+    }
+
+    /// Parses a line that is written as the user would type it on the screen.
+    fn parse_typed_line(&mut self, line: &CommandBlockLine) -> Result<ScriptStatement, String> {
         let canonical = self.host.canonicalize_line(&line.text, self.reading)?;
         let arguments = canonical.arguments.as_str();
         Ok(match canonical.name {

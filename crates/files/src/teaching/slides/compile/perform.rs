@@ -50,15 +50,24 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     ) -> Option<NodeId> {
         self.cluster.rehearsal.begin_command_block();
         let mut state = CommandBlockState::default();
+        let mut has_skipped_lines = false;
 
         for (line, statement) in statements {
-            if self.has_too_many_mistakes() || self.cluster.has_failed_wait {
+            if self.has_too_many_mistakes() {
                 return None;
             }
-            if let Err(error) = self.execute_statement(line, statement, &mut state) {
-                self.cluster.has_failed_wait = matches!(error, RehearsalError::Unmet { .. });
-                self.report_command_mistake(line, error);
+            // A line that does not parse is wrong whatever has happened before it.
+            if self.cluster.has_failed_wait && statement.is_valid() {
+                has_skipped_lines = true;
+                continue;
             }
+            if let Err(error) = self.execute_statement(line, statement, &mut state) {
+                self.cluster.has_failed_wait |= matches!(error, RehearsalError::Unmet { .. });
+                self.report_refused_line(line, &error.to_string());
+            }
+        }
+        if has_skipped_lines {
+            return None;
         }
 
         if let Some(unsettled) = &state.unsettled {
@@ -66,6 +75,22 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         }
         self.convert_pending_status_lines(&mut state);
         state.decider
+    }
+
+    /// Reports a mistake in `line`, with the host's advice on what to write instead.
+    pub(super) fn report_refused_line(&mut self, line: &CommandBlockLine, problem: &str) {
+        let rehearsal = &mut self.cluster.rehearsal;
+        let used_count = rehearsal.executed_command_count();
+        let (now, _) = rehearsal.current_moment();
+        let permits = |commands: &[Command]| {
+            let attempt = AttemptedCommands { verb: None, commands };
+            let enforcer = self.limit_enforcer.as_ref();
+            enforcer.is_none_or(|enforcer| enforcer.explain_refusal(attempt, used_count, now).is_none())
+        };
+
+        let explanation = rehearsal
+            .with_parse_context(|context| self.host.explain_refusal(&line.text, problem, context, &permits));
+        self.report_command_mistake(line, explanation);
     }
 
     /// Lets time run until the last commands of a block have had their effect.
@@ -137,6 +162,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
                 self.view_commands.push(view_command);
                 Ok(())
             }
+            ScriptStatement::Invalid(problem) => Err(RehearsalError::Unreadable(problem)),
             ScriptStatement::Origin(_)
             | ScriptStatement::Seed(_)
             | ScriptStatement::Figure2(_)

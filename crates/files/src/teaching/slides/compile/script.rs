@@ -102,7 +102,7 @@ impl ParsedCommandScript {
     }
 
     /// Parses a script with one command per line, such as `nodes 3` and then `write x=1`.
-    /// Errors are returned in `findings`.
+    /// Errors are returned in `findings`, or else by [`play`](Self::play).
     pub fn parse(text: &str, host: &dyn LectureCompileHost) -> Self {
         let mut compiler = new_script_compiler(Vec::new(), host);
         let mut lines = extract_numbered_commands(text, 1);
@@ -153,10 +153,22 @@ impl ParsedCommandScript {
         let mut compiler = new_script_compiler(Vec::new(), host);
         compiler.reading = LineReading::Former;
         let ParsedCommandBlock { header, body } = compiler.parse_block(&lines);
-        let has_only_view_commands = body
-            .iter()
-            .all(|(_, statement)| matches!(statement, ScriptStatement::View(_)));
+        let has_only_view_commands = body.iter().all(|(_, statement)| {
+            matches!(statement, ScriptStatement::View(_) | ScriptStatement::Invalid(_))
+        });
         !header.is_empty() || !has_only_view_commands
+    }
+
+    /// Returns the first mistake that `text` has without being played, such as an unknown command.
+    pub fn find_syntax_mistake(text: &str, host: &dyn LectureCompileHost) -> Option<AuthorFinding> {
+        let script = Self::parse(text, host);
+        let mut compiler = new_script_compiler(script.findings, host);
+        if let Some((line, ScriptStatement::Invalid(problem))) =
+            script.body.iter().find(|(_, statement)| !statement.is_valid())
+        {
+            compiler.report_refused_line(line, problem);
+        }
+        compiler.lecture.findings.into_iter().next()
     }
 
     /// True if all of the script's commands come from the command line.

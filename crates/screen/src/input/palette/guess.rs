@@ -1,0 +1,236 @@
+//! Guesses what an unknown line was meant to do. The guess is only shown, and never runs.
+//!
+//! A wrong guess is worse than none. So each way to guess must account for the line's words, and a
+//! command that doesn't work here is never replaced by the second best.
+
+use std::fmt;
+
+use raft_play_files::language::{LEADER, parse_server_word, split_command_and_arguments};
+use raft_play_files::save::shipped_names;
+use raft_play_syntax::nearest::find_misspelled_name;
+use raft_play_syntax::spelling::is_same_name;
+
+use super::commands::PaletteCommand;
+use super::join_command_line;
+use super::lookup::{build_vocabulary, find_command_by_name, identify_command};
+use super::place::CommandPlace;
+use super::search::{BestSearchResult, find_best_command, find_best_result};
+
+/// The maximum length of a line that gets a guess. A longer one is pasted text.
+const LINE_BYTES_MAX: usize = 100;
+
+/// The first words of a question.
+const QUESTION_WORDS: [&str; 11] = [
+    "are", "can", "does", "how", "is", "what", "when", "where", "which", "who", "why",
+];
+
+/// Nouns that say what a command acts on, and not which command it is.
+const TARGET_NOUNS: [&str; 6] = ["cluster", "follower", "node", "nodes", "server", "servers"];
+
+/// The commands whose name is also what other commands act on. `destroy node 2` isn't `node 2`.
+const NOUN_COMMANDS: [&str; 5] = ["disk", LEADER, "logs", "node", "nodes"];
+
+/// What the user may have meant.
+pub(super) enum Guess {
+    /// The typed line without its typo.
+    Correction(String),
+    /// A command, and a line with it that works here.
+    Command {
+        command: &'static PaletteCommand,
+        line: String,
+        /// True if the line has the arguments of the manual, because the typed ones don't fit.
+        is_example: bool,
+    },
+    /// A line with `help`, whose result answers the user's question.
+    Help(String),
+}
+
+impl fmt::Display for Guess {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Correction(line) => write!(formatter, "Did you mean `{line}`?"),
+            Self::Command {
+                command,
+                line,
+                is_example: false,
+            } => write!(formatter, "Did you mean `{line}`, to {}?", command.description),
+            Self::Command { command, line, .. } => write!(
+                formatter,
+                "Did you mean `{}`, to {}? Example: `{line}`",
+                command.name, command.description
+            ),
+            Self::Help(line) => write!(formatter, "To read about it, type `{line}`"),
+        }
+    }
+}
+
+/// Returns the best guess for a line whose first word is no command.
+pub(super) fn guess_unknown_line(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
+    if typed.len() > LINE_BYTES_MAX {
+        return None;
+    }
+
+    let (first_word, _) = split_command_and_arguments(typed);
+    let is_question = typed.ends_with('?') || QUESTION_WORDS.contains(&first_word.to_lowercase().as_str());
+    if !is_question
+        && let Some(guess) = correct_first_word(typed, place).or_else(|| guess_command(typed, place))
+    {
+        return Some(guess);
+    }
+
+    // A question is worth any answer. Other lines lead to the help only if the glossary has them.
+    let has_answer = match find_best_result(typed)? {
+        BestSearchResult::Definition => true,
+        BestSearchResult::Other => is_question,
+    };
+    let help_line = format!("help {typed}");
+    (has_answer && place.accepts(&help_line)).then_some(Guess::Help(help_line))
+}
+
+/// Finds a command by the meaning of a line's words.
+pub(super) fn guess_command(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
+    if typed.len() > LINE_BYTES_MAX {
+        return None;
+    }
+
+    let (first_word, rest) = typed.split_once(' ').unwrap_or((typed, ""));
+    let rest = rest.trim();
+
+    // `figure 8` is the scene `figure-8`.
+    let joined_words = typed.replace(' ', "-");
+    if let Some(scene) = shipped_names().find(|scene| is_same_name(scene, &joined_words)) {
+        let open = find_command_by_name("open", place.scope.machine_vtable)?;
+        return fit_arguments(open, scene, place);
+    }
+
+    // `delete disk 2`: one command's description has all words, apart from the arguments.
+    let words = LineWords::split(typed, place);
+    let command_for_all_words = find_command_for_words(&words.subject, place);
+    if let Some(command) = command_for_all_words {
+        let takes_arguments = command.usage != command.name;
+        if takes_arguments || words.arguments.is_empty() {
+            return fit_arguments(command, &words.arguments, place).or_else(|| fit_example(command, place));
+        }
+    }
+
+    // `assert S2 leads`: the first word describes a command, and the rest fits it.
+    if let Some(command) = find_command_for_words(first_word, place)
+        && command.validates_arguments()
+        && let Some(guess) = fit_arguments(command, rest, place)
+    {
+        return Some(guess);
+    }
+
+    // `print status`: the rest is a command by itself.
+    if let Ok((command, line)) = identify_command(rest, &place.scope)
+        && !NOUN_COMMANDS.contains(&command.name)
+        && !build_vocabulary(place.scope.machine_vtable).is_abbreviation(split_command_and_arguments(rest).0)
+        && let Some(guess) = fit_arguments(command, &line.arguments, place)
+    {
+        return Some(guess);
+    }
+
+    // `add 2 servers`: the command takes no arguments.
+    fit_arguments(command_for_all_words?, "", place)
+}
+
+/// Corrects a typo in the first word, e.g. `crsh 2` to `crash 2`.
+fn correct_first_word(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
+    let (first_word, arguments) = split_command_and_arguments(typed);
+    let first_word = first_word.to_lowercase();
+    let vtable = place.scope.machine_vtable;
+    let vocabulary = build_vocabulary(vtable);
+
+    // The keyword of a synonym is spelled correctly.
+    if !vocabulary.find_commands_by_keyword(&first_word).is_empty() {
+        return None;
+    }
+
+    let entries = &vocabulary.lookup_entries;
+    let names = entries.iter().flat_map(|entry| entry.names());
+    if let Some(name) = find_misspelled_name(&first_word, names) {
+        let line = join_command_line(name, arguments);
+        if place.accepts(&line) {
+            return Some(Guess::Correction(line));
+        }
+        return fit_example(find_command_by_name(name, vtable)?, place);
+    }
+
+    // Keywords are so many that most words resemble one. So the rest of the line must confirm it.
+    let keywords = entries
+        .iter()
+        .flat_map(|entry| vocabulary.list_synonym_keywords(entry.name));
+    let line = join_command_line(find_misspelled_name(&first_word, keywords)?, arguments);
+    (!arguments.is_empty() && place.accepts(&line)).then_some(Guess::Correction(line))
+}
+
+/// Returns the only command that has `words` as the keyword of a synonym, or else the clear winner
+/// of the search.
+fn find_command_for_words(words: &str, place: &CommandPlace<'_>) -> Option<&'static PaletteCommand> {
+    let vtable = place.scope.machine_vtable;
+    let names = build_vocabulary(vtable).find_commands_by_keyword(words);
+    let name = match names.first() {
+        Some(first) if names.iter().all(|name| name == first) => first,
+        _ => find_best_command(words)?,
+    };
+    find_command_by_name(name, vtable)
+}
+
+/// Returns the command with these arguments, if that line works here.
+fn fit_arguments(
+    command: &'static PaletteCommand,
+    arguments: &str,
+    place: &CommandPlace<'_>,
+) -> Option<Guess> {
+    let line = command
+        .canonical_line_if_different(arguments, &place.scope)
+        .unwrap_or_else(|| join_command_line(command.name, arguments));
+
+    // A synonym can turn the line into another command, which the description would not fit.
+    let (identified, _) = identify_command(&line, &place.scope).ok()?;
+    place.accepts(&line).then_some(Guess::Command {
+        command: identified,
+        line,
+        is_example: false,
+    })
+}
+
+/// Returns the command with its example, if that line works here.
+fn fit_example(command: &'static PaletteCommand, place: &CommandPlace<'_>) -> Option<Guess> {
+    let Some(example) = command.example_for(place.scope.machine_vtable) else {
+        return fit_arguments(command, "", place);
+    };
+    place.accepts(example).then(|| Guess::Command {
+        command,
+        line: example.to_owned(),
+        is_example: true,
+    })
+}
+
+/// The words of a line, by their purpose.
+struct LineWords {
+    /// The words that say what to do, e.g. `delete disk`.
+    subject: String,
+    /// The servers, numbers and values, e.g. `2`.
+    arguments: String,
+}
+
+impl LineWords {
+    fn split(line: &str, place: &CommandPlace<'_>) -> Self {
+        let is_argument = |word: &&str| {
+            word.starts_with(|first: char| first.is_ascii_digit())
+                || word.contains('=')
+                || word.eq_ignore_ascii_case(LEADER)
+                || parse_server_word(word).is_some()
+                || place.scope.parse_context().parse_node(word).is_ok()
+        };
+        let (arguments, mut subject): (Vec<&str>, Vec<&str>) = line.split_whitespace().partition(is_argument);
+
+        // A single letter is a key, such as `x`.
+        subject.retain(|word| word.len() > 1 && !TARGET_NOUNS.contains(&word.to_lowercase().as_str()));
+        Self {
+            subject: subject.join(" "),
+            arguments: arguments.join(" "),
+        }
+    }
+}
