@@ -97,6 +97,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod typed_writes;
     #[cfg(feature = "tui")]
+    mod unknown_lines;
+    #[cfg(feature = "tui")]
     mod wrong_kind;
 }
 

@@ -193,7 +193,7 @@ fn a_file_with_one_wrong_line_gets_its_refusal() {
     for (line, advice) in [
         ("write x=2; crash leader", "two commands"),
         ("log 3", "`node 3`"),
-        ("crahs leader", "Did you mean `crash`?"),
+        ("crahs leader", "Did you mean `crash leader`?"),
         ("share", "--repl"),
     ] {
         let ran = run(folder_with(&[("script.txt", line)]), "run script.txt");

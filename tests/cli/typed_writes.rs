@@ -163,8 +163,8 @@ fn a_label_sets_no_key_and_is_not_an_error() {
 fn a_known_word_is_never_unknown_and_an_unknown_one_gets_no_wild_guess() {
     for (line, error) in [
         ("PING", "Unknown command `PING`. Try"),
-        ("get x 3", "Usage: read [N] KEY"),
-        ("shutdown", "Usage: crash"),
+        ("get x 3", "Did you mean `read`"),
+        ("shutdown", "Did you mean `crash`"),
         ("turn x", "`turn` has missing or wrong arguments"),
     ] {
         let ran = type_lines(line);

@@ -629,7 +629,7 @@ fn the_lab_shows_what_the_starter_lacks() {
     assert_eq!((code, &*error), (Some(1), ""), "{out}");
     assert!(out.contains("FAIL  S3 votes for the only candidate"), "{out}");
     assert!(
-        out.contains("This should be true now, but is not: S1 leads term 1"),
+        out.contains("Expected: S1 leads term 1. Instead, no server leads, S1 campaigns in term 1"),
         "{out}"
     );
     assert!(

@@ -143,7 +143,7 @@ fn assert_run(is_tested: fn(&&Starter) -> bool) {
             .output()
             .expect("the program can be started");
         let text = String::from_utf8_lossy(&output.stdout);
-        let expected = "This should be true now, but is not: S1 leads term 1";
+        let expected = "Expected: S1 leads term 1. Instead, no server leads, S1 campaigns in term 1";
         assert!(
             text.contains(expected),
             "{}: {text}{}",

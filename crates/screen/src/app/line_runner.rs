@@ -214,8 +214,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             Ok(parsed) => parsed,
             // A question can begin with a command, such as `why`.
             Err(problem) if is_question => {
-                let problem = problem.trim_end_matches('.');
-                return Err(to_line_error(format!("{problem}. {HOW_TO_ASK}")));
+                let problem = format!("{}. {HOW_TO_ASK}", problem.trim_end_matches('.'));
+                return Err(to_line_error(self.explain_refusal(&text, &problem)));
             }
             Err(problem) => return Err(to_line_error(self.explain_refusal(&text, &problem))),
         };

@@ -43,7 +43,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     multi_command_verb(
         WIPE,
         "wipe N",
-        "delete all files, as on a lost or damaged disk",
+        "delete servers' files, as on a lost or damaged disk",
         CommandKind::Wipe,
         |text, context| parse_node_list_command(text, context, |_| true, |node| Command::wipe(node.id)),
     )

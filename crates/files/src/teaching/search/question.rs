@@ -83,10 +83,23 @@ impl SearchQuery {
         matched_weight / total_weight
     }
 
+    /// Returns the names of `article` whose words are all in the query.
+    pub(super) fn list_contained_names<'a>(
+        &self,
+        article: &'a SearchArticle,
+    ) -> impl Iterator<Item = &'a ArticleName> {
+        let names = article.names.iter();
+        names.filter(|name| self.share_of_name_matched(name) >= 1.0)
+    }
+
     /// Returns true if each typed word, or a synonym of it, is in `passage` or in a name of `article`.
+    /// A part of a name does not count: `random` alone says nothing about `partition-random-node`.
     pub(super) fn has_all_words_in(&self, article: &SearchArticle, passage: &ArticlePassage) -> bool {
         let has_term = |term: &String| {
-            passage.terms.count(term) > 0 || article.names.iter().any(|name| name.terms.count(term) > 0)
+            passage.terms.count(term) > 0
+                || self
+                    .list_contained_names(article)
+                    .any(|name| name.terms.count(term) > 0)
         };
         let mut words = self.typed_terms.words();
         words.all(|word| expand_with_synonyms(word).iter().any(has_term))

@@ -51,6 +51,8 @@ pub struct SearchHit<'a> {
     /// True if the passage and the article's names contain every word of the question, without any
     /// completion or correction.
     pub has_all_words: bool,
+    /// True if the question contains a whole name of the article.
+    pub is_named: bool,
 }
 
 /// The best passage of an article, with the score by which the article is ranked.
@@ -87,6 +89,7 @@ pub fn search_articles<'a>(
 
     ranking.into_iter().map(move |scored| SearchHit {
         score: scored.score,
+        is_named: query.list_contained_names(scored.article).next().is_some(),
         has_all_words: query.has_all_words_in(scored.article, scored.passage),
         article_index: scored.article_index,
         text: select_best_excerpt(&scored.passage.sentences, &query),

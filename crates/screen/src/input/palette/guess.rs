@@ -24,11 +24,16 @@ const QUESTION_WORDS: [&str; 11] = [
     "are", "can", "does", "how", "is", "what", "when", "where", "which", "who", "why",
 ];
 
-/// Nouns that say what a command acts on, and not which command it is.
-const TARGET_NOUNS: [&str; 6] = ["cluster", "follower", "node", "nodes", "server", "servers"];
+/// Words that say what a command acts on, and not which command it is.
+const TARGET_WORDS: [&str; 7] = ["a", "cluster", "follower", "node", "nodes", "server", "servers"];
 
 /// The commands whose name is also what other commands act on. `destroy node 2` isn't `node 2`.
 const NOUN_COMMANDS: [&str; 5] = ["disk", LEADER, "logs", "node", "nodes"];
+
+/// Words that reverse the command after them. `cancel partition 1` isn't `partition 1`.
+const NEGATIONS: [&str; 9] = [
+    "abort", "cancel", "delete", "disable", "don't", "dont", "never", "no", "not",
+];
 
 /// What the user may have meant.
 pub(super) enum Guess {
@@ -70,21 +75,28 @@ pub(super) fn guess_unknown_line(typed: &str, place: &CommandPlace<'_>) -> Optio
         return None;
     }
 
-    let (first_word, _) = split_command_and_arguments(typed);
-    let is_question = typed.ends_with('?') || QUESTION_WORDS.contains(&first_word.to_lowercase().as_str());
-    if !is_question
-        && let Some(guess) = correct_first_word(typed, place).or_else(|| guess_command(typed, place))
-    {
-        return Some(guess);
+    let help_line = format!("help {typed}");
+    let offer_help = || place.accepts(&help_line).then(|| Guess::Help(help_line.clone()));
+
+    // A question is worth any answer.
+    let (first_word, rest) = split_command_and_arguments(typed);
+    if typed.ends_with('?') || is_one_of(first_word, &QUESTION_WORDS) {
+        find_best_result(typed)?;
+        return offer_help();
+    }
+    if let Some(correction) = correct_first_word(typed, place) {
+        return Some(correction);
     }
 
-    // A question is worth any answer. Other lines lead to the help only if the glossary has them.
-    let has_answer = match find_best_result(typed)? {
-        BestSearchResult::Definition => true,
-        BestSearchResult::Other => is_question,
+    // A word of the glossary alone, such as `replicate`, more likely asks for its meaning.
+    let definition = match find_best_result(typed) {
+        Some(BestSearchResult::Definition) => offer_help(),
+        Some(BestSearchResult::Other) | None => None,
     };
-    let help_line = format!("help {typed}");
-    (has_answer && place.accepts(&help_line)).then_some(Guess::Help(help_line))
+    if rest.is_empty() && definition.is_some() {
+        return definition;
+    }
+    guess_command(typed, place).or(definition)
 }
 
 /// Finds a command by the meaning of a line's words.
@@ -105,24 +117,26 @@ pub(super) fn guess_command(typed: &str, place: &CommandPlace<'_>) -> Option<Gue
 
     // `delete disk 2`: one command's description has all words, apart from the arguments.
     let words = LineWords::split(typed, place);
-    let command_for_all_words = find_command_for_words(&words.subject, place);
-    if let Some(command) = command_for_all_words {
-        let takes_arguments = command.usage != command.name;
-        if takes_arguments || words.arguments.is_empty() {
-            return fit_arguments(command, &words.arguments, place).or_else(|| fit_example(command, place));
-        }
+    let described_command = words.find_command(place);
+    if let Some(command) = described_command
+        && (command.usage != command.name || words.arguments.is_empty())
+    {
+        return words.fit_command(command, place);
     }
 
     // `assert S2 leads`: the first word describes a command, and the rest fits it.
-    if let Some(command) = find_command_for_words(first_word, place)
-        && command.validates_arguments()
-        && let Some(guess) = fit_arguments(command, rest, place)
-    {
-        return Some(guess);
+    let mut verb_commands = list_commands_for_words(first_word, place).into_iter();
+    let guess = verb_commands.find_map(|command| {
+        let takes_arguments = command.usage != command.name;
+        (takes_arguments && command.validates_arguments()).then(|| fit_arguments(command, rest, place))?
+    });
+    if guess.is_some() {
+        return guess;
     }
 
     // `print status`: the rest is a command by itself.
     if let Ok((command, line)) = identify_command(rest, &place.scope)
+        && !is_one_of(first_word, &NEGATIONS)
         && !NOUN_COMMANDS.contains(&command.name)
         && !build_vocabulary(place.scope.machine_vtable).is_abbreviation(split_command_and_arguments(rest).0)
         && let Some(guess) = fit_arguments(command, &line.arguments, place)
@@ -131,7 +145,7 @@ pub(super) fn guess_command(typed: &str, place: &CommandPlace<'_>) -> Option<Gue
     }
 
     // `add 2 servers`: the command takes no arguments.
-    fit_arguments(command_for_all_words?, "", place)
+    fit_arguments(described_command?, "", place)
 }
 
 /// Corrects a typo in the first word, e.g. `crsh 2` to `crash 2`.
@@ -164,16 +178,17 @@ fn correct_first_word(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
     (!arguments.is_empty() && place.accepts(&line)).then_some(Guess::Correction(line))
 }
 
-/// Returns the only command that has `words` as the keyword of a synonym, or else the clear winner
-/// of the search.
-fn find_command_for_words(words: &str, place: &CommandPlace<'_>) -> Option<&'static PaletteCommand> {
+/// Returns the commands that have `words` as the keyword of a synonym, the most likely one first. If
+/// there are none, returns the clear winner of the search, if any.
+fn list_commands_for_words(words: &str, place: &CommandPlace<'_>) -> Vec<&'static PaletteCommand> {
     let vtable = place.scope.machine_vtable;
-    let names = build_vocabulary(vtable).find_commands_by_keyword(words);
-    let name = match names.first() {
-        Some(first) if names.iter().all(|name| name == first) => first,
-        _ => find_best_command(words)?,
-    };
-    find_command_by_name(name, vtable)
+    let mut names = build_vocabulary(vtable).find_commands_by_keyword(words);
+    if names.is_empty() {
+        names.extend(find_best_command(words));
+    }
+
+    let to_command = |name| find_command_by_name(name, vtable);
+    names.into_iter().filter_map(to_command).collect()
 }
 
 /// Returns the command with these arguments, if that line works here.
@@ -207,30 +222,68 @@ fn fit_example(command: &'static PaletteCommand, place: &CommandPlace<'_>) -> Op
     })
 }
 
+/// True if `word` is in `list`, whatever its case.
+pub(super) fn is_one_of(word: &str, list: &[&str]) -> bool {
+    list.iter().any(|listed| listed.eq_ignore_ascii_case(word))
+}
+
 /// The words of a line, by their purpose.
 struct LineWords {
     /// The words that say what to do, e.g. `delete disk`.
     subject: String,
-    /// The servers, numbers and values, e.g. `2`.
+    /// The servers, numbers, keys and values, e.g. `2`.
     arguments: String,
+    /// True if an argument is a key or an assignment, such as `x` or `x=1`.
+    has_key: bool,
 }
 
 impl LineWords {
     fn split(line: &str, place: &CommandPlace<'_>) -> Self {
+        let is_key =
+            |word: &&str| word.contains('=') || (word.len() == 1 && word.starts_with(char::is_alphabetic));
         let is_argument = |word: &&str| {
             word.starts_with(|first: char| first.is_ascii_digit())
-                || word.contains('=')
+                || is_key(word)
                 || word.eq_ignore_ascii_case(LEADER)
                 || parse_server_word(word).is_some()
                 || place.scope.parse_context().parse_node(word).is_ok()
         };
-        let (arguments, mut subject): (Vec<&str>, Vec<&str>) = line.split_whitespace().partition(is_argument);
 
-        // A single letter is a key, such as `x`.
-        subject.retain(|word| word.len() > 1 && !TARGET_NOUNS.contains(&word.to_lowercase().as_str()));
+        let words = line
+            .split_whitespace()
+            .filter(|word| !is_one_of(word, &TARGET_WORDS));
+        let (arguments, subject): (Vec<&str>, Vec<&str>) = words.partition(is_argument);
         Self {
             subject: subject.join(" "),
             arguments: arguments.join(" "),
+            has_key: arguments.iter().any(is_key),
         }
+    }
+
+    /// Returns the command that the subject describes. Of several, prefers one that the arguments fit.
+    fn find_command(&self, place: &CommandPlace<'_>) -> Option<&'static PaletteCommand> {
+        let mut commands = list_commands_for_words(&self.subject, place);
+
+        // `delete x y` is about keys, so it removes no server.
+        if self.has_key {
+            commands.retain(|command| command.to_lookup_entry().takes_text);
+        }
+
+        let fits = |command: &&PaletteCommand| {
+            command.validates_arguments()
+                && !self.arguments.is_empty()
+                && command.parse(&self.arguments, &place.scope).is_ok()
+        };
+        commands.iter().copied().find(fits).or(commands.first().copied())
+    }
+
+    /// Returns `command` with these arguments, or else with its example.
+    fn fit_command(&self, command: &'static PaletteCommand, place: &CommandPlace<'_>) -> Option<Guess> {
+        // Anything fits a free text, so only an assignment is sure to belong there.
+        let are_arguments_meant = command.validates_arguments() || self.arguments.contains('=');
+        if are_arguments_meant && let Some(guess) = fit_arguments(command, &self.arguments, place) {
+            return Some(guess);
+        }
+        fit_example(command, place)
     }
 }

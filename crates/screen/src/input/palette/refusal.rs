@@ -6,7 +6,7 @@
 use raft_play_files::language::{CommandLookupError, split_command_and_arguments};
 use raft_play_files::save::scalar::brief;
 
-use super::guess::{Guess, guess_command, guess_unknown_line};
+use super::guess::{Guess, guess_command, guess_unknown_line, is_one_of};
 use super::lookup::build_vocabulary;
 use super::parse_line;
 use super::place::CommandPlace;
@@ -36,7 +36,7 @@ pub(crate) fn explain_refusal(typed: &str, problem: &str, place: &CommandPlace<'
     let is_valid_syntax = parse_line(typed, &place.scope).is_ok();
 
     // `for` also abbreviates `forget`, whose error would only confuse.
-    let is_control_flow = !rest.is_empty() && CONTROL_WORDS.contains(&first_word.to_lowercase().as_str());
+    let is_control_flow = !rest.is_empty() && is_one_of(first_word, &CONTROL_WORDS);
     if is_control_flow && !is_valid_syntax {
         let common_commands = list_common_commands(place);
         return format!("There is no `{first_word}`: each line is one command. {common_commands}");
@@ -53,6 +53,7 @@ pub(crate) fn explain_refusal(typed: &str, problem: &str, place: &CommandPlace<'
     // The word may be no abbreviation at all, as in `figure 8`.
     let explanation = format!("`{}` was taken for `{name}`. {problem}", brief(first_word));
     if !is_valid_syntax
+        && !rest.is_empty()
         && let Some(guess) = guess_command(typed, place)
         && !matches!(guess, Guess::Command { command, .. } if command.name == name)
     {

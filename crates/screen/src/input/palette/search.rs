@@ -119,7 +119,7 @@ pub(super) fn find_best_command(query: &str) -> Option<&'static str> {
 
 /// The kind of the first result of a search.
 pub(super) enum BestSearchResult {
-    /// An entry of the glossary that has every word of the query.
+    /// An entry of the glossary that the query names, and that has all its other words too.
     Definition,
     Other,
 }
@@ -129,7 +129,7 @@ pub(super) fn find_best_result(query: &str) -> Option<BestSearchResult> {
     let articles = list_command_and_teaching_articles();
     let hit = search_articles(query, &articles).next()?;
 
-    if hit.has_all_words && articles[hit.article_index].is_definition() {
+    if hit.has_all_words && hit.is_named && articles[hit.article_index].is_definition() {
         Some(BestSearchResult::Definition)
     } else {
         Some(BestSearchResult::Other)

@@ -1,0 +1,303 @@
+//! A refused line leads to a command that works at the same place, and never to a wrong guess.
+
+use std::collections::BTreeSet;
+
+use raft_play_files::language::LineReading;
+use raft_play_screen::app::repl::Repl;
+use raft_play_screen::input::palette;
+use raft_play_screen::state::action::Action;
+use raft_play_screen::state::view::Overlay;
+use raft_play_screen::store::markdown::compile_shared_lecture;
+use tempfile::tempdir;
+
+use crate::common::learner::Learner;
+use crate::common::program::{folder_with, piped, run};
+
+/// A place at which a user can type a line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Place {
+    Palette,
+    /// The web page and key bindings send a whole line.
+    Page,
+    Prompt,
+    /// The prompt, in a task that permits only `propose`, `partition` and `heal`.
+    Task,
+    Lecture,
+}
+
+const PLACES: [Place; 5] = [
+    Place::Palette,
+    Place::Page,
+    Place::Prompt,
+    Place::Task,
+    Place::Lecture,
+];
+
+impl Place {
+    /// Runs `line` in a new cluster, after the lines of `setup`. Returns its error, if any.
+    fn try_line(self, setup: &str, line: &str) -> Option<String> {
+        if self == Self::Lecture {
+            // A line that begins a cluster needs its own block.
+            let setup = setup.replace("; ", "\n");
+            let text = format!("One\n```raft\nseed 42\n{setup}\n```\nTwo\n```raft\n{line}\n```\n");
+            let lecture = compile_shared_lecture(&text, LineReading::Current);
+            return lecture.mistakes().next().map(|mistake| mistake.text.clone());
+        }
+
+        let folder = tempdir().unwrap();
+        let mut screen = Learner::with_seed(folder.path(), 42);
+        if self == Self::Task {
+            screen.does("open task lost-value");
+        }
+        screen.does(setup);
+
+        match self {
+            Self::Palette => {
+                screen.press(":").app.update(Action::Paste(line.to_owned()));
+                match &screen.press("Enter").app.frame_input().view.overlay {
+                    Some(Overlay::Palette(palette)) => palette.error.clone(),
+                    _ => None,
+                }
+            }
+            Self::Page => {
+                Some(screen.send_command(line).error().to_owned()).filter(|error| !error.is_empty())
+            }
+            Self::Prompt | Self::Task | Self::Lecture => {
+                let mut repl = Repl::new(&mut screen.app, true, |_, _| String::new());
+                repl.begin(&[]);
+                let reply = repl.answer(line);
+                assert!(
+                    !format!("{:?}", reply.printout).contains("needs the full screen. For"),
+                    "{line}"
+                );
+                reply.mistake.map(|mistake| mistake.problem)
+            }
+        }
+    }
+
+    #[track_caller]
+    fn refuse(self, line: &str) -> String {
+        let error = self.try_line(WITH_LEADER, line);
+        error.unwrap_or_else(|| panic!("{self:?} accepts `{line}`"))
+    }
+}
+
+const WITH_LEADER: &str = "wait 400ms";
+
+/// Returns the complete lines that an error suggests.
+fn list_suggested_lines(error: &str) -> Vec<&str> {
+    let markers = ["Example: `", "Did you mean `", "type `", "Try `"];
+    let Some((marker, start)) = markers
+        .iter()
+        .find_map(|marker| Some((marker, error.find(marker)?)))
+    else {
+        return Vec::new();
+    };
+
+    let quoted = error[start..].split('`').skip(1).step_by(2);
+    let count = if *marker == "Try `" { usize::MAX } else { 1 };
+    quoted
+        .take(count)
+        .filter(|line| !line.starts_with("raft-play"))
+        .collect()
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn unknown_line_gets_the_same_guess_everywhere() {
+    for (line, meant) in [
+        ("delete disk 2", "wipe 2"),
+        ("damage 2", "wipe 2"),
+        ("corrupt the disk of S3", "wipe S3"),
+        ("figure 8", "open figure-8"),
+        ("print status", "status"),
+        ("add latency 100ms", "latency 100ms"),
+        ("assert S5 leads", "until S5 leads"),
+        ("expect x = 1", "until entry x=1 committed"),
+        ("sleep 2", "wait 2"),
+        ("crsh leader", "crash leader"),
+        ("crsh 9", "crash 2"),
+        ("disconect 2", "disconnect 2"),
+        ("break majority rule", "majority"),
+    ] {
+        for place in PLACES.into_iter().filter(|place| *place != Place::Task) {
+            let error = place.refuse(line);
+            assert_eq!(list_suggested_lines(&error), [meant], "{place:?}: {error}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn line_without_a_clear_meaning_gets_the_common_commands() {
+    for line in [
+        "for i in 1..5: write x=i",
+        "if S1 leads then crash 1",
+        "print",
+        "destroy node 2",
+        "cancel partition 1",
+        "frobnicate",
+    ] {
+        for place in PLACES {
+            let error = place.refuse(line);
+            assert!(
+                !error.contains("Did you mean") && !error.contains("forget"),
+                "{place:?}: {error}"
+            );
+            assert!(
+                list_suggested_lines(&error).contains(&"status"),
+                "{place:?}: {error}"
+            );
+        }
+    }
+}
+
+#[test]
+fn question_leads_to_the_help_only_where_there_is_one() {
+    let [at_prompt, in_lecture] = [Place::Prompt, Place::Lecture].map(|place| place.refuse("what is a term"));
+    assert_eq!(list_suggested_lines(&at_prompt), ["help what is a term"]);
+    assert!(!in_lecture.contains("help"), "{in_lecture}");
+}
+
+#[test]
+fn refused_abbreviation_names_its_command() {
+    for place in PLACES {
+        // The parser refuses the first line, and the cluster or the task the second.
+        for (line, name) in [("cra 9", "crash"), ("resta 2", "restart")] {
+            let error = place.refuse(line);
+            assert!(
+                error.contains(&format!("was taken for `{name}`")),
+                "{place:?}: {error}"
+            );
+        }
+        assert!(!place.refuse("kill 9").contains("taken for"), "{place:?}");
+    }
+}
+
+#[test]
+fn script_gets_advice_for_its_own_cluster_and_task() {
+    let folder = folder_with(&[
+        ("large", "nodes 7\ncrsh 7\n"),
+        ("small", "wait 1s\ncrsh 2\n"),
+        ("short", "print status"),
+    ]);
+    for (command, suggested) in [
+        ("run large", &["crash 7"][..]),
+        ("run short", &["status"]),
+        ("run --commands small", &["crash 2"]),
+        (
+            "run --task lost-value --commands small",
+            &["write x=1", "isolate leader", "until a leader", "status"],
+        ),
+    ] {
+        let ran = run(&folder, command);
+        assert_eq!(
+            (ran.code, &list_suggested_lines(&ran.error)[..]),
+            (2, suggested),
+            "{}",
+            ran.error
+        );
+    }
+}
+
+/// Returns lines that lead to each command: a typo in its name, and each word of its description.
+fn list_unknown_lines() -> BTreeSet<String> {
+    let mut lines = BTreeSet::new();
+    for [usage, description, ..] in palette::reference().flat_map(|(_, rows)| rows) {
+        let name = usage.split(' ').next().unwrap();
+        let typo = format!("{name}{}", &name[name.len() - 1..]);
+        let words = description.split(|letter: char| !letter.is_ascii_alphabetic());
+        for word in words.filter(|word| word.len() > 3).chain([typo.as_str()]) {
+            lines.extend([word.to_owned(), format!("{word} 2")]);
+        }
+        lines.insert(format!(
+            "kindly {}",
+            palette::find_syntax_and_example(name).unwrap()[1]
+        ));
+    }
+    lines.retain(|line| !palette::knows(line));
+    lines
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_suggested_line_is_accepted_where_it_is_suggested() {
+    // Some commands need an earlier one, as `restart 2` needs a crash.
+    const SETUPS: [&str; 2] = [WITH_LEADER, "wait 400ms; crash 2"];
+
+    let mut failures = Vec::new();
+    for place in PLACES {
+        let mut suggested_lines = BTreeSet::new();
+        for line in list_unknown_lines() {
+            let error = place.try_line(WITH_LEADER, &line).unwrap_or_default();
+            if error.contains("Unknown command") || error.contains("wrong arguments") {
+                let lines = list_suggested_lines(&error);
+                assert!(!lines.is_empty(), "{place:?}: {error}");
+                suggested_lines.extend(lines.into_iter().map(str::to_owned));
+            }
+        }
+        assert!(suggested_lines.len() > 30, "{place:?}: {suggested_lines:?}");
+
+        for line in suggested_lines {
+            if SETUPS.iter().all(|setup| place.try_line(setup, &line).is_some()) {
+                failures.push(format!("{place:?}: {line}: {}", place.refuse(&line)));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn help_on_damage_names_the_wipe_and_the_real_files() {
+    let ran = piped(tempdir().unwrap(), &["--repl"], "help damage");
+    assert!(
+        ran.out.contains("wipe 2") && ran.out.contains("--data-dir"),
+        "{}",
+        ran.out
+    );
+}
+
+#[test]
+fn mistyped_subcommand_gets_its_guess_first_and_another_word_gets_none() {
+    let folder = tempdir().unwrap();
+    for (command, subcommand) in [("lern", "'learn'"), ("exp", "'experiment'")] {
+        let error = run(&folder, command).error;
+        assert!(error.lines().next().unwrap().contains(subcommand), "{error}");
+        assert!(!error.contains("figure-8"), "{error}");
+    }
+    for command in ["nosuch", "nosuch 3", "lunch"] {
+        let error = run(&folder, command).error;
+        assert!(!error.to_lowercase().contains("did you mean"), "{error}");
+    }
+}
+
+#[test]
+fn empty_script_has_no_command_and_empty_configuration_has_the_defaults() {
+    let folder = folder_with(&[
+        ("empty.txt", ""),
+        ("empty.ron", "\n"),
+        ("comments.txt", "# one\n# two\n"),
+        ("comments.ron", "// theme: \"light\"\n"),
+        ("unclosed.ron", "/* (theme: \"light\")"),
+    ]);
+    for file in ["empty.txt", "empty.ron", "comments.txt", "comments.ron"] {
+        for command in ["run", "check", "run --commands"] {
+            let ran = run(&folder, &format!("{command} {file}"));
+            assert!(
+                ran.code != 0 && ran.error.contains("no command"),
+                "{command}: {}",
+                ran.error
+            );
+        }
+    }
+    assert!(piped(&folder, &["run", "-"], "").error.contains("no command"));
+
+    let print_settings = |option: &str| {
+        let ran = run(&folder, &format!("config --print{option}"));
+        ran.out.split_once('\n').map(|(_, settings)| settings.to_owned())
+    };
+    for option in [" --config empty.ron", " --config comments.ron"] {
+        assert_eq!(print_settings(option), Some(print_settings("").unwrap()));
+    }
+    assert_eq!(print_settings(" --config unclosed.ron"), None);
+}
