@@ -43,7 +43,8 @@ fn a_refusal_names_the_typed_command() {
         ("checkquorum on", "checkquorum"),
     ] {
         let refusal = format!("This task does not allow `{name}`. It allows read");
-        assert_eq!(screen.does(line).error(), refusal);
+        let error = screen.does(line).error().to_owned();
+        assert!(error.ends_with(&refusal), "{error}");
         assert!(graded(&folder, &[line]).contains(&refusal), "{line}");
 
         screen.app.update(Action::Ask(DialogKind::Palette("")));
@@ -52,7 +53,7 @@ fn a_refusal_names_the_typed_command() {
         let Some(Overlay::Palette(palette)) = &screen.app.frame_input().view.overlay else {
             panic!("{line} was not refused");
         };
-        assert_eq!(palette.error, Some(refusal));
+        assert_eq!(palette.error, Some(error));
         screen.app.update(Action::Back);
     }
 

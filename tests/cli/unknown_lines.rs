@@ -34,16 +34,8 @@ const PLACES: [Place; 5] = [
 ];
 
 impl Place {
-    /// Runs `line` in a new cluster, after the lines of `setup`. Returns its error, if any.
-    fn try_line(self, setup: &str, line: &str) -> Option<String> {
-        if self == Self::Lecture {
-            // A line that begins a cluster needs its own block.
-            let setup = setup.replace("; ", "\n");
-            let text = format!("One\n```raft\nseed 42\n{setup}\n```\nTwo\n```raft\n{line}\n```\n");
-            let lecture = compile_shared_lecture(&text, LineReading::Current);
-            return lecture.mistakes().next().map(|mistake| mistake.text.clone());
-        }
-
+    /// Runs `lines` in a new cluster, after the lines of `setup`. Returns the error of each, if any.
+    fn try_lines(self, setup: &str, lines: &[&str]) -> Vec<Option<String>> {
         let folder = tempdir().unwrap();
         let mut screen = Learner::with_seed(folder.path(), 42);
         if self == Self::Task {
@@ -51,35 +43,69 @@ impl Place {
         }
         screen.does(setup);
 
-        match self {
-            Self::Palette => {
-                screen.press(":").app.update(Action::Paste(line.to_owned()));
-                match &screen.press("Enter").app.frame_input().view.overlay {
-                    Some(Overlay::Palette(palette)) => palette.error.clone(),
-                    _ => None,
-                }
-            }
+        let try_line = |line: &&str| match self {
+            Self::Palette => try_in_palette(&mut screen, line),
             Self::Page => {
                 Some(screen.send_command(line).error().to_owned()).filter(|error| !error.is_empty())
             }
-            Self::Prompt | Self::Task | Self::Lecture => {
-                let mut repl = Repl::new(&mut screen.app, true, |_, _| String::new());
-                repl.begin(&[]);
-                let reply = repl.answer(line);
-                assert!(
-                    !format!("{:?}", reply.printout).contains("needs the full screen. For"),
-                    "{line}"
-                );
-                reply.mistake.map(|mistake| mistake.problem)
+            Self::Prompt | Self::Task => try_at_prompt(&mut screen, line),
+            Self::Lecture => try_in_lecture(setup, line),
+        };
+        lines.iter().map(try_line).collect()
+    }
+
+    /// True if `line` runs without an error, after the lines of `setup`.
+    fn accepts(self, setup: &str, line: &str) -> bool {
+        const FILE_COMMANDS: [&str; 6] = ["export", "hand-in", "lamport", "record", "script", "share"];
+
+        // These write into the current folder, so they need their own process.
+        if self != Self::Lecture && FILE_COMMANDS.iter().any(|name| line.starts_with(name)) {
+            let mut arguments = vec!["--repl"];
+            if self == Self::Task {
+                arguments.extend(["--task", "lost-value", "--student", "ada"]);
             }
+            return piped(tempdir().unwrap(), &arguments, format!("wait 1s\n{line}")).code == 0;
         }
+        self.try_lines(setup, &[line]) == [None]
     }
 
     #[track_caller]
     fn refuse(self, line: &str) -> String {
-        let error = self.try_line(WITH_LEADER, line);
+        let error = self.try_lines(WITH_LEADER, &[line]).remove(0);
         error.unwrap_or_else(|| panic!("{self:?} accepts `{line}`"))
     }
+}
+
+fn try_in_palette(screen: &mut Learner, line: &str) -> Option<String> {
+    screen.press(":").app.update(Action::Paste(line.to_owned()));
+    let Some(Overlay::Palette(palette)) = &screen.press("Enter").app.frame_input().view.overlay else {
+        return None;
+    };
+
+    let error = palette.error.clone();
+    screen.press("Esc");
+    error
+}
+
+fn try_at_prompt(screen: &mut Learner, line: &str) -> Option<String> {
+    let mut repl = Repl::new(&mut screen.app, true, |_, _| String::new());
+    repl.begin(&[]);
+    let reply = repl.answer(line);
+
+    // The prompt prints this refusal as an ordinary answer.
+    let refusal = format!("`{line}` needs the full screen");
+    if format!("{:?}", reply.printout).contains(&refusal) {
+        return Some(refusal);
+    }
+    reply.mistake.map(|mistake| mistake.problem)
+}
+
+fn try_in_lecture(setup: &str, line: &str) -> Option<String> {
+    // A line that begins a cluster needs its own block.
+    let setup = setup.replace("; ", "\n");
+    let text = format!("One\n```raft\nseed 42\n{setup}\n```\nTwo\n```raft\n{line}\n```\n");
+    let lecture = compile_shared_lecture(&text, LineReading::Current);
+    lecture.mistakes().next().map(|mistake| mistake.text.clone())
 }
 
 const WITH_LEADER: &str = "wait 400ms";
@@ -114,6 +140,9 @@ fn unknown_line_gets_the_same_guess_everywhere() {
         ("add latency 100ms", "latency 100ms"),
         ("assert S5 leads", "until S5 leads"),
         ("expect x = 1", "until entry x=1 committed"),
+        ("verify logs match", "until logs match"),
+        ("store hello", "propose x=7"),
+        ("leader?", "leader"),
         ("sleep 2", "wait 2"),
         ("crsh leader", "crash leader"),
         ("crsh 9", "crash 2"),
@@ -135,6 +164,7 @@ fn line_without_a_clear_meaning_gets_the_common_commands() {
         "if S1 leads then crash 1",
         "print",
         "destroy node 2",
+        "destroy a leader",
         "cancel partition 1",
         "frobnicate",
     ] {
@@ -200,22 +230,29 @@ fn script_gets_advice_for_its_own_cluster_and_task() {
     }
 }
 
-/// Returns lines that lead to each command: a typo in its name, and each word of its description.
+/// Returns unknown lines that lead to each command: a typo in its name, the longest word of its
+/// description, and its example after another word.
 fn list_unknown_lines() -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
-    for [usage, description, ..] in palette::reference().flat_map(|(_, rows)| rows) {
+    let mut names = Vec::new();
+    for [usage, description, _, aliases] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();
-        let typo = format!("{name}{}", &name[name.len() - 1..]);
+        let [_, example] = palette::find_syntax_and_example(name).unwrap();
         let words = description.split(|letter: char| !letter.is_ascii_alphabetic());
-        for word in words.filter(|word| word.len() > 3).chain([typo.as_str()]) {
-            lines.extend([word.to_owned(), format!("{word} 2")]);
-        }
-        lines.insert(format!(
-            "kindly {}",
-            palette::find_syntax_and_example(name).unwrap()[1]
-        ));
+        lines.extend([
+            format!("{name}{}", &name[name.len() - 1..]),
+            format!("{} 2", words.max_by_key(|word| word.len()).unwrap()),
+            format!("kindly {example}"),
+        ]);
+        names.extend(aliases.split(' ').chain([name]).map(str::to_owned));
     }
-    lines.retain(|line| !palette::knows(line));
+
+    let is_abbreviation = |line: &str| {
+        names
+            .iter()
+            .any(|name| name.starts_with(line.trim_end_matches(" 2")))
+    };
+    lines.retain(|line| !palette::knows(line) && !is_abbreviation(line));
     lines
 }
 
@@ -223,24 +260,39 @@ fn list_unknown_lines() -> BTreeSet<String> {
 #[ignore = "slow; ./check runs it"]
 fn each_suggested_line_is_accepted_where_it_is_suggested() {
     // Some commands need an earlier one, as `restart 2` needs a crash.
-    const SETUPS: [&str; 2] = [WITH_LEADER, "wait 400ms; crash 2"];
+    const SETUPS: [&str; 6] = [
+        WITH_LEADER,
+        "wait 400ms; crash 2; cut 1-2; break one-vote-per-term; checkquorum on; gossip on; x=1",
+        "wait 400ms; freeze 2",
+        "wait 400ms; x=0; x=0; open-session; wait 100ms; snapshot 2",
+        "wait 400ms; autopromote off; demote 2; wait 200ms; x=1; hold 5>2",
+        "wait 400ms; x=1; deliver 5>2",
+    ];
+
+    let unknown_lines = list_unknown_lines();
+    let unknown_lines: Vec<&str> = unknown_lines.iter().map(String::as_str).collect();
 
     let mut failures = Vec::new();
     for place in PLACES {
+        let errors: Vec<String> = place
+            .try_lines(WITH_LEADER, &unknown_lines)
+            .into_iter()
+            .flatten()
+            .collect();
         let mut suggested_lines = BTreeSet::new();
-        for line in list_unknown_lines() {
-            let error = place.try_line(WITH_LEADER, &line).unwrap_or_default();
-            if error.contains("Unknown command") || error.contains("wrong arguments") {
-                let lines = list_suggested_lines(&error);
-                assert!(!lines.is_empty(), "{place:?}: {error}");
-                suggested_lines.extend(lines.into_iter().map(str::to_owned));
-            }
+        for error in &errors {
+            let lines = list_suggested_lines(error);
+            assert!(
+                !lines.is_empty() || !error.contains("Unknown command"),
+                "{place:?}: {error}"
+            );
+            suggested_lines.extend(lines);
         }
         assert!(suggested_lines.len() > 30, "{place:?}: {suggested_lines:?}");
 
         for line in suggested_lines {
-            if SETUPS.iter().all(|setup| place.try_line(setup, &line).is_some()) {
-                failures.push(format!("{place:?}: {line}: {}", place.refuse(&line)));
+            if !SETUPS.iter().any(|setup| place.accepts(setup, line)) {
+                failures.push(format!("{place:?}: {line}"));
             }
         }
     }

@@ -144,7 +144,8 @@ fn window_keys() -> String {
 
 const COMMAND_NOTATION: &str = "\
 Press `:` and type a command, or any unambiguous prefix of it. Arguments in brackets are optional, and `|`
-separates alternatives. `:help COMMAND` also shows its other names.
+separates alternatives. `:help COMMAND` also shows its other names. An unknown line never runs: its error
+suggests a command that fits its words, or else names the most common ones.
 
 | argument | meaning |
 |---|---|

@@ -243,6 +243,11 @@ impl PaletteCommand {
         FREE_TEXT_COMMANDS.contains(&self.name)
     }
 
+    /// True if the command is incomplete without arguments.
+    pub(super) fn needs_arguments(&self) -> bool {
+        self.usage != self.name
+    }
+
     /// True if the command refuses words that it does not understand. Only then does a successful
     /// parse suggest that the words were meant for this command.
     pub(super) fn validates_arguments(&self) -> bool {

@@ -81,6 +81,10 @@ pub(super) fn guess_unknown_line(typed: &str, place: &CommandPlace<'_>) -> Optio
     // A question is worth any answer.
     let (first_word, rest) = split_command_and_arguments(typed);
     if typed.ends_with('?') || is_one_of(first_word, &QUESTION_WORDS) {
+        let statement = typed.trim_end_matches('?');
+        if place.accepts(statement) {
+            return Some(Guess::Correction(statement.to_owned()));
+        }
         find_best_result(typed)?;
         return offer_help();
     }
@@ -119,33 +123,56 @@ pub(super) fn guess_command(typed: &str, place: &CommandPlace<'_>) -> Option<Gue
     let words = LineWords::split(typed, place);
     let described_command = words.find_command(place);
     if let Some(command) = described_command
-        && (command.usage != command.name || words.arguments.is_empty())
+        && (command.needs_arguments() || words.arguments.is_empty())
     {
         return words.fit_command(command, place);
     }
 
-    // `assert S2 leads`: the first word describes a command, and the rest fits it.
-    let mut verb_commands = list_commands_for_words(first_word, place).into_iter();
-    let guess = verb_commands.find_map(|command| {
-        let takes_arguments = command.usage != command.name;
-        (takes_arguments && command.validates_arguments()).then(|| fit_arguments(command, rest, place))?
-    });
-    if guess.is_some() {
-        return guess;
+    // `sleep 2 s`: the first word describes a command, and the rest fits it.
+    let verb_commands = list_commands_for_words(first_word, place);
+    for &command in &verb_commands {
+        if command.needs_arguments()
+            && command.validates_arguments()
+            && let Some(guess) = fit_arguments(command, rest, place)
+        {
+            return Some(guess);
+        }
     }
 
-    // `print status`: the rest is a command by itself.
+    if !is_one_of(first_word, &NEGATIONS)
+        && let Some(guess) = guess_without_first_word(rest, place)
+    {
+        return Some(guess);
+    }
+
+    match (described_command, &verb_commands[..]) {
+        // `add 2 servers`: the command takes no arguments.
+        (Some(command), _) => fit_arguments(command, "", place),
+        // `store hello world`: the words after a command with free text can be anything.
+        (None, &[command]) if command.to_lookup_entry().takes_text => fit_example(command, place),
+        (None, _) => None,
+    }
+}
+
+/// Guesses from the words after the first, if they are a whole command or a whole condition.
+fn guess_without_first_word(rest: &str, place: &CommandPlace<'_>) -> Option<Guess> {
+    let vtable = place.scope.machine_vtable;
+
+    // `print status`
+    let (name, _) = split_command_and_arguments(rest);
     if let Ok((command, line)) = identify_command(rest, &place.scope)
-        && !is_one_of(first_word, &NEGATIONS)
         && !NOUN_COMMANDS.contains(&command.name)
-        && !build_vocabulary(place.scope.machine_vtable).is_abbreviation(split_command_and_arguments(rest).0)
+        && !build_vocabulary(vtable).is_abbreviation(name)
         && let Some(guess) = fit_arguments(command, &line.arguments, place)
     {
         return Some(guess);
     }
 
-    // `add 2 servers`: the command takes no arguments.
-    fit_arguments(described_command?, "", place)
+    // `verify logs match`. But in `destroy a leader`, the leader is no condition.
+    if rest.ends_with(LEADER) || !rest.contains(' ') {
+        return None;
+    }
+    fit_arguments(find_command_by_name("until", vtable)?, rest, place)
 }
 
 /// Corrects a typo in the first word, e.g. `crsh 2` to `crash 2`.
@@ -187,6 +214,7 @@ fn list_commands_for_words(words: &str, place: &CommandPlace<'_>) -> Vec<&'stati
         names.extend(find_best_command(words));
     }
 
+    names.dedup();
     let to_command = |name| find_command_by_name(name, vtable);
     names.into_iter().filter_map(to_command).collect()
 }
