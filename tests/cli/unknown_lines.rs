@@ -56,7 +56,7 @@ impl Place {
 
     /// True if `line` runs without an error, after the lines of `setup`.
     fn accepts(self, setup: &str, line: &str) -> bool {
-        const FILE_COMMANDS: [&str; 6] = ["export", "hand-in", "lamport", "record", "script", "share"];
+        const FILE_COMMANDS: [&str; 7] = ["export", "hand-in", "lamport", "record", "script", "share"];
 
         // These write into the current folder, so they need their own process.
         if self != Self::Lecture && FILE_COMMANDS.iter().any(|name| line.starts_with(name)) {
@@ -64,7 +64,7 @@ impl Place {
             if self == Self::Task {
                 arguments.extend(["--task", "lost-value", "--student", "ada"]);
             }
-            return piped(tempdir().unwrap(), &arguments, format!("wait 1s\n{line}")).code == 0;
+            return piped(tempdir().unwrap(), &arguments, format!("wait 3s\n{line}")).code == 0;
         }
         self.try_lines(setup, &[line]) == [None]
     }
@@ -101,9 +101,15 @@ fn try_at_prompt(screen: &mut Learner, line: &str) -> Option<String> {
 }
 
 fn try_in_lecture(setup: &str, line: &str) -> Option<String> {
-    // A line that begins a cluster needs its own block.
+    // A line that begins a cluster must come first in its block. But the end of a block lets time
+    // run, which would finish what any other setup has started.
+    let separator = if setup == WITH_LEADER {
+        "```\nTwo\n```raft\n"
+    } else {
+        ""
+    };
     let setup = setup.replace("; ", "\n");
-    let text = format!("One\n```raft\nseed 42\n{setup}\n```\nTwo\n```raft\n{line}\n```\n");
+    let text = format!("One\n```raft\nseed 42\n{setup}\n{separator}{line}\n```\n");
     let lecture = compile_shared_lecture(&text, LineReading::Current);
     lecture.mistakes().next().map(|mistake| mistake.text.clone())
 }
@@ -262,18 +268,20 @@ fn each_suggested_line_is_accepted_where_it_is_suggested() {
     // Some commands need an earlier one, as `restart 2` needs a crash.
     const SETUPS: [&str; 6] = [
         WITH_LEADER,
-        "wait 400ms; crash 2; cut 1-2; break one-vote-per-term; checkquorum on; gossip on; x=1",
+        "wait 400ms; crash 2; cut 1-2; break one-vote-per-term; checkquorum on; x=1",
         "wait 400ms; freeze 2",
+        "wait 400ms; x=1; undo; x=2",
         "wait 400ms; x=0; x=0; open-session; wait 100ms; snapshot 2",
         "wait 400ms; autopromote off; demote 2; wait 200ms; x=1; hold 5>2",
-        "wait 400ms; x=1; deliver 5>2",
+        "wait 400ms; gossip on; x=1; deliver 5>2",
     ];
 
     let unknown_lines = list_unknown_lines();
     let unknown_lines: Vec<&str> = unknown_lines.iter().map(String::as_str).collect();
 
     let mut failures = Vec::new();
-    for place in PLACES {
+    // The page gets the same suggestions as the palette.
+    for place in PLACES.into_iter().filter(|place| *place != Place::Page) {
         let errors: Vec<String> = place
             .try_lines(WITH_LEADER, &unknown_lines)
             .into_iter()

@@ -108,7 +108,7 @@ impl<W: Playable> App<W> {
 
         let cx = &mut self.workspace;
         if let Some(mut toast) = cx.view.toast.take_if(|toast| toast.is_error) {
-            toast.text = refusal::explain_refused_line(cx, text, &toast.text, |_| true);
+            toast.text = refusal::explain_refused_line(cx, text, &toast.text);
             cx.view.toast = Some(toast);
         }
     }

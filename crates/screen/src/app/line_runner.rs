@@ -228,7 +228,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     fn explain_refusal(&self, typed: &str, problem: &str) -> String {
         let cx = &self.app.workspace;
         let host_supports = |action: &Action| !cx.toast_state.is_at_prompt || works_at_prompt(action);
-        refusal::explain_refused_line(cx, typed, problem, host_supports)
+        refusal::explain_refused_line_in_scope(cx, self.command_scope(), typed, problem, host_supports)
     }
 
     /// Parses a line. For a cluster command, first lets time run until the command

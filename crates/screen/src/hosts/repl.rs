@@ -29,6 +29,7 @@ use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 use crate::app::{App, AppRequest};
 use crate::cluster::progress::{WORK_TIMEOUT, Watcher};
 use crate::cluster::session::Playable;
+use crate::draw::plain::PlainPrintout;
 use crate::state::action::Exit;
 
 /// Options of the prompt.
@@ -253,7 +254,10 @@ impl<W: Playable> ReplLoop<'_, W> {
     /// does for piped input.
     fn report_invalid_line(&self, problem: &str) -> Option<ReplEnding> {
         if self.is_interactive {
-            print_to_stderr(problem);
+            // The terminal would break a long line in the middle of a word.
+            let mut printout = PlainPrintout::default();
+            printout.push_text(problem);
+            print_to_stderr(printout.text(terminal::columns(), false).trim_end());
             return None;
         }
 

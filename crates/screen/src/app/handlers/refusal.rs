@@ -4,25 +4,30 @@ use raft_play_files::teaching::homework::permit::AttemptedCommands;
 use raft_simulator::playground::Command;
 
 use crate::cluster::session::Playable;
-use crate::input::palette::{self, CommandPlace};
+use crate::input::palette::{self, CommandPlace, CommandScope};
 use crate::state::action::Action;
 use crate::workspace::Workspace;
 
 /// Returns `problem`, the error for the line `typed`, with advice on what to type instead.
-///
-/// `host_supports` is false for an action that the host can't execute, as the prompt can't zoom.
-pub(crate) fn explain_refused_line<W: Playable>(
+pub(crate) fn explain_refused_line<W: Playable>(cx: &Workspace<W>, typed: &str, problem: &str) -> String {
+    explain_refused_line_in_scope(cx, cx.command_scope(), typed, problem, |_| true)
+}
+
+/// Like [`explain_refused_line`], for a host with its own `scope`. `host_supports` is false for an
+/// action that the host can't execute, as the prompt can't change the theme.
+pub(crate) fn explain_refused_line_in_scope<W: Playable>(
     cx: &Workspace<W>,
+    scope: CommandScope<'_>,
     typed: &str,
     problem: &str,
     host_supports: impl Fn(&Action) -> bool,
 ) -> String {
-    let supports = |_: &str, action: &Action| {
-        let needs_task = matches!(
-            action,
-            Action::Grade | Action::Answer(..) | Action::Student(_) | Action::HandIn
-        );
-        host_supports(action) && (!needs_task || cx.view.assignment.is_some())
+    let is_in_task = cx.view.assignment.is_some();
+    let supports = |_: &str, action: &Action| match action {
+        Action::Grade | Action::Answer(..) | Action::Student(_) | Action::HandIn => is_in_task,
+        // A task keeps its settings, and `possible` would solve it.
+        Action::Reseed(_) | Action::Figure2(_) | Action::Possible(_) => !is_in_task,
+        _ => host_supports(action),
     };
     let permits = |commands: &[Command]| {
         let attempt = AttemptedCommands { verb: None, commands };
@@ -31,7 +36,7 @@ pub(crate) fn explain_refused_line<W: Playable>(
     };
 
     let place = CommandPlace {
-        scope: cx.command_scope(),
+        scope,
         supports: &supports,
         permits: &permits,
     };

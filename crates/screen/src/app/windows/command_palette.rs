@@ -70,7 +70,7 @@ fn explain_palette_error<W: Playable>(cx: &mut Workspace<W>) {
         return;
     };
 
-    let explanation = refusal::explain_refused_line(cx, palette.input.value(), problem, |_| true);
+    let explanation = refusal::explain_refused_line(cx, palette.input.value(), problem);
     with_palette(cx, |palette, _| palette.error = Some(explanation));
 }
 
