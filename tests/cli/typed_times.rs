@@ -3,7 +3,7 @@
 use tempfile::tempdir;
 
 use super::typed_writes::{assert_same_run, type_lines};
-use crate::common::program::run;
+use crate::common::program::{piped, run};
 
 #[test]
 fn a_setting_takes_milliseconds_or_a_unit() {
@@ -34,6 +34,40 @@ fn a_moment_or_a_wait_takes_seconds_or_a_unit() {
 
     let ran = run(tempdir().unwrap(), "run --for 1.5 --format json");
     assert_eq!(ran.status()["time_s"], 1.5);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_unit_can_be_spelled_out() {
+    for (spelled_out, short) in [
+        ("wait 500 milliseconds", "wait 500ms"),
+        ("wait 1 Millisecond", "wait 1ms"),
+        ("wait for 2 seconds", "wait 2s"),
+        ("sleep 700 msecs", "wait 700ms"),
+        ("pause for 1second", "wait 1s"),
+        ("until time 700 milliseconds", "until time 700ms"),
+        (
+            "until a leader, for 900 milliseconds",
+            "until a leader, for 900ms",
+        ),
+        ("wait 2; rewind 500 milliseconds", "wait 2; go back 500ms"),
+        ("latency 500 microseconds", "latency 0.5"),
+        ("latency 1>2 1 minute", "latency 1>2 60s"),
+        ("delay 100 milliseconds", "latency 100"),
+        ("disk 2 200 to 700 microseconds", "disk 2 0.2..0.7"),
+        ("open-session 900 milliseconds", "open-session 900ms"),
+    ] {
+        assert_same_run(&format!("pause; {spelled_out}"), &format!("pause; {short}"));
+    }
+
+    let folder = tempdir().unwrap();
+    let ran = run(&folder, "run --for 500milliseconds --format json");
+    assert_eq!(ran.status()["time_s"], 0.5);
+
+    let lines = "lamport a.svg 100 to 300 milliseconds\nlamport b.svg 0.1..0.3\n";
+    piped(&folder, &["--repl", "--seed", "1"], lines);
+    let read = |name: &str| std::fs::read_to_string(folder.path().join(name)).unwrap();
+    assert_eq!(read("a.svg"), read("b.svg"));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use self::words::{ArgumentWord, tokenize_arguments};
 use super::arguments::ParseContext;
 use super::command_kind::CommandKind;
 use super::verbs::ClusterCommandSpec;
-use crate::notation::typed_time::{DefaultTimeUnit, parse_time, parse_time_range};
+use crate::notation::typed_time::{DefaultTimeUnit, parse_time, parse_time_range, parse_unit_word};
 
 /// The kind of arguments that a verb takes. It decides how they are normalized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -230,13 +230,18 @@ fn is_range_separator(token: &str) -> bool {
 }
 
 /// Returns e.g. `ms` for the word `milliseconds`.
-fn find_unit_symbol(word: &ArgumentWord) -> Option<&'static str> {
-    match word.text.as_str() {
-        "%" | "percent" => Some("%"),
-        "ms" | "millisecond" | "milliseconds" => Some("ms"),
-        "s" | "sec" | "second" | "seconds" => Some("s"),
-        _ => None,
+fn find_unit_symbol(word: &ArgumentWord) -> Option<&str> {
+    if ["%", "percent"].contains(&word.text.as_str()) {
+        return Some("%");
     }
+
+    Some(match parse_unit_word(&word.text)?.as_nanos() {
+        1 => "nanoseconds",
+        1_000 => "microseconds",
+        1_000_000 => "ms",
+        1_000_000_000 => "s",
+        _ => &word.text,
+    })
 }
 
 /// Appends each unit to the token before it: `100 milliseconds` becomes `100ms`. Also drops filler
@@ -264,7 +269,11 @@ fn attach_units(words: &[ArgumentWord]) -> Vec<String> {
 /// Rounds a time or a range in seconds to milliseconds: `1..2s` becomes `1000..2000`. Any other amount
 /// is unchanged.
 fn convert_seconds_to_millis(amount: &str) -> String {
-    let is_in_seconds = amount.ends_with('s') && !amount.ends_with("ms");
+    // Stored lines rely on this rounding for `us` and `ns` too, but not for the spelled-out units.
+    let is_spelled_fraction = ["millisec", "microsec", "nanosec"]
+        .iter()
+        .any(|unit| amount.contains(unit));
+    let is_in_seconds = amount.ends_with('s') && !amount.ends_with("ms") && !is_spelled_fraction;
     if !is_in_seconds {
         return amount.to_owned();
     }

@@ -51,15 +51,38 @@ pub(crate) fn to_whole_millis(time: Duration) -> Option<u64> {
 
 fn parse_time_with_fallback_unit(text: &str, fallback_unit: &str) -> Option<Duration> {
     let (number, unit) = split_number_and_unit(text, fallback_unit);
-
-    // `humantime` gets only the unit. It would refuse the `.5s` and `1e3ms` in a stored script, read
-    // `1 2s` as 12 seconds, and `2M` as two months.
-    let unit_length = humantime::parse_duration(&format!("1{}", unit.to_ascii_lowercase())).ok()?;
+    let unit_length = parse_unit_length(unit)?;
 
     // For times of up to ten days, the error of an `f64` vanishes in the rounding to nanoseconds.
     let seconds = number.parse::<f64>().ok()? * unit_length.as_secs_f64();
     let time = Duration::try_from_secs_f64(seconds).ok()?;
     u64::try_from(time.as_nanos()).ok().map(Duration::from_nanos)
+}
+
+/// Returns the length of a unit such as `ms`, `Seconds` or `millisecond`.
+fn parse_unit_length(unit: &str) -> Option<Duration> {
+    // `humantime` spells out no unit below a second.
+    let unit = unit.to_ascii_lowercase();
+    let known_unit = match unit.strip_suffix('s').unwrap_or(&unit) {
+        "millisecond" | "millisec" | "msec" => "ms",
+        "microsecond" | "microsec" | "usec" => "us",
+        "nanosecond" | "nanosec" | "nsec" => "ns",
+        _ => &unit,
+    };
+
+    // It gets only the unit. It would refuse the `.5s` and `1e3ms` in a stored script, read `1 2s`
+    // as 12 seconds, and `2M` as two months.
+    humantime::parse_duration(&format!("1{known_unit}")).ok()
+}
+
+/// Returns the length of the unit that a word in a typed line names, as `seconds` does in
+/// `sleep 2 seconds`. Of the single letters only `s` counts, because `d` can be a server.
+pub fn parse_unit_word(word: &str) -> Option<Duration> {
+    let is_word = word.chars().all(char::is_alphabetic) && (word.len() > 1 || word.eq_ignore_ascii_case("s"));
+    if !is_word {
+        return None;
+    }
+    parse_unit_length(word)
 }
 
 /// Splits `1.5 s` into `1.5` and `s`.
@@ -145,6 +168,8 @@ mod tests {
             assert_eq!(nanos("2m", unit), Some(120_000_000_000));
             assert_eq!(nanos("2M", unit), Some(120_000_000_000));
             assert_eq!(nanos("2 minutes", unit), Some(120_000_000_000));
+            assert_eq!(nanos("500 milliseconds", unit), Some(500_000_000));
+            assert_eq!(nanos("1 Microsecond", unit), Some(1_000));
             assert_eq!(nanos("1e3ms", unit), Some(1_000_000_000));
             assert_eq!(nanos("0.000000001s", unit), Some(1));
         }

@@ -4,6 +4,7 @@ use raft_play_syntax::spelling::is_same_name;
 use raft_simulator::playground::MachineVtable;
 
 use crate::language::arguments::{LEADER, parse_node_id, parse_server_word};
+use crate::notation::typed_time::parse_unit_word;
 
 /// The commands that `set` can precede.
 const SETTINGS: &str =
@@ -227,8 +228,11 @@ fn matches_placeholder(placeholder: &str, words: &[&str]) -> bool {
         // Amounts and settings.
         ("NUMBER", [word]) => word.parse::<u64>().is_ok(),
         ("SHARE", [word]) => starts_with_digit(word) && word.ends_with('%'),
-        ("TIME", [word]) => starts_with_digit(word) && word.ends_with('s'),
-        ("TIME", [number, unit]) => starts_with_digit(number) && is_in_list("s ms", unit),
+        ("TIME", [word]) => {
+            let unit = word.trim_start_matches(|character: char| !character.is_alphabetic());
+            starts_with_digit(word) && (word.ends_with('s') || parse_unit_word(unit).is_some())
+        }
+        ("TIME", [number, unit]) => starts_with_digit(number) && parse_unit_word(unit).is_some(),
         ("SETTING", [word]) => is_in_list(SETTINGS, word),
         ("SWITCH", [word]) => is_in_list(SWITCHES, word),
 

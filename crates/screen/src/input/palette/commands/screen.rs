@@ -2,7 +2,7 @@
 
 use raft_consensus::types::{LogIndex, VirtualTime};
 use raft_play_files::language::require_argument;
-use raft_play_files::notation::typed_time::{DefaultTimeUnit, RunStretch, parse_time_range};
+use raft_play_files::notation::typed_time::{DefaultTimeUnit, RunStretch, parse_time_range, parse_unit_word};
 use raft_play_files::teaching::course::parse_place;
 use raft_play_files::teaching::slides::SlideAddress;
 use raft_simulator::playground::MessageId;
@@ -189,12 +189,27 @@ fn join_time_range_in_words(text: &str) -> String {
     text.to_owned()
 }
 
+/// Makes one word of a time range and its unit: `1 to 2 seconds` becomes `1..2seconds`.
+fn join_time_range_and_unit(text: &str) -> String {
+    let text = join_time_range_in_words(text);
+    let words: Vec<&str> = text.split_whitespace().collect();
+    for (start, pair) in words.windows(2).enumerate() {
+        let range = pair.concat();
+        if is_time_range(pair[0]) && parse_unit_word(pair[1]).is_some() && is_time_range(&range) {
+            return [&words[..start], &[&range], &words[start + 2..]]
+                .concat()
+                .join(" ");
+        }
+    }
+    text
+}
+
 /// Parses a time range and a file name, in any order, and an optional `steps` at the end:
 /// `0.1..0.6 run.svg steps`.
 pub(super) fn parse_record_arguments(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     const USAGE: &str = "Name a part of the run and a file, as in record 0.1..0.6 election.svg";
 
-    let text = join_time_range_in_words(text);
+    let text = join_time_range_and_unit(text);
 
     // With only two words, `steps` is the file name.
     let mut words: Vec<&str> = text.split_whitespace().collect();
@@ -221,7 +236,7 @@ pub(super) fn parse_record_arguments(text: &str, _: &CommandScope<'_>) -> Result
 /// `diagram.svg 1.5..2`.
 pub(super) fn parse_diagram_arguments(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     // The file name can contain spaces, so only the last word can be the time range.
-    let joined_text = join_time_range_in_words(text);
+    let joined_text = join_time_range_and_unit(text);
     let (file, time_range) = if let Some((other_words, last_word)) =
         joined_text.rsplit_once(char::is_whitespace)
         && is_time_range(last_word)
