@@ -93,6 +93,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod story;
     #[cfg(feature = "tui")]
+    mod task_permissions;
+    #[cfg(feature = "tui")]
     mod tasks;
     #[cfg(feature = "tui")]
     mod typed_times;

@@ -152,9 +152,9 @@ suggests a command that fits its words, or else names the most common ones.
 | `N` | A server: `3`, `S3` or `leader`. |
 | `SERVERS` | One server or several: `2,3`. |
 | `LINK` | `1-4` is the link between S1 and S4. `1>4` is only the direction from S1 to S4. |
-| `TIME` | A time: `20ms` or `1.5s`. A bare number means milliseconds in a setting, and seconds elsewhere. |
+| `TIME` | A time: `20ms`, `1.5s` or `2 minutes`. A bare number means milliseconds in a setting, and seconds elsewhere. |
 | `SPAN` | A time, or a range of times: `20..30`. A bare number means milliseconds. |
-| `SHARE` | A percentage: `30%`. |
+| `SHARE` | A percentage: `30%`. A number up to 1 needs its `%`, because `0.1` could be a fraction. |
 | `ID` | The number of a message. `m` lists them. |
 | `SESSION` | The index of the entry that opened the session. |
 | `via N` | Sends the request to this server instead of the leader. |
@@ -257,13 +257,15 @@ fn script_commands() -> String {
     let kinds = CommandKind::ALL.iter().map(|kind| {
         let names = verbs()
             .filter(|verb| verb.kind == *kind)
-            .map(|verb| code(verb.name));
+            .map(|verb| code(verb.name))
+            .chain(kind.usage_of_form().map(code));
         [code(kind.word()), names.collect::<Vec<_>>().join(" ")]
     });
     "In scripts, scenes and experiments, `do` takes one of [the commands](keys.md#commands) in quotation marks,\n\
         as in `do: \"isolate leader\"`.\n\n\
         Commands are grouped into kinds. In a task's `permit` field, and in conditions such as `you crash`, you\n\
-        can name a kind or any command of that kind. Both mean all commands in the same row of this table.\n\n"
+        can name a kind or any command of that kind. Both mean all commands in the same row of this table.\n\
+        The last two rows are forms of `read` and `election-timeout`, which a task must permit separately.\n\n"
         .to_owned()
         + &table(["kind", "commands"], kinds)
 }

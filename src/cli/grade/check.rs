@@ -25,7 +25,8 @@ const PAUSES_MS: [u64; 6] = [0, 0, 10, 400, 1_000, 2_500];
 /// How long a random solution keeps running after its last command.
 const SETTLING_TIME: Duration = Duration::from_secs(2);
 
-/// Prints which goals the empty solution meets, and how many random solutions meet each goal.
+/// Prints which goals the empty solution meets, and how many random solutions meet each goal. Warns
+/// about a goal that needs a forbidden command.
 ///
 /// The exit code is a failure if the empty solution meets all goals.
 pub(super) fn grade_empty_and_random_solutions(
@@ -61,6 +62,19 @@ pub(super) fn grade_empty_and_random_solutions(
         )?;
         if goal.is_met {
             free_points += points;
+        }
+    }
+
+    // A goal that one of these solutions meets is possible, whatever it seems to need.
+    for (index, goal) in task.goals.iter().enumerate() {
+        let mut grades = random_solutions
+            .iter()
+            .map(|(_, grade)| grade)
+            .chain([&empty_grade]);
+        if !grades.any(|grade| grade.goals[index].is_met)
+            && let Some(warning) = task.explain_forbidden_need(goal)
+        {
+            writeln!(out, "\nwarning: {warning}.")?;
         }
     }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use raft_consensus::ReadWay;
 use raft_play_syntax::nearest::nearest;
 use raft_simulator::playground::Command;
 
@@ -88,9 +89,37 @@ command_kinds! {
     Set = "set",
     /// Wipe a node's disk.
     Wipe = "wipe",
+    /// Read a node's own state, without any check that it is current.
+    LocalRead = "local-read",
+    /// Give one node its own election timeouts.
+    ServerTimeout = "server-timeout",
 }
 
 impl CommandKind {
+    /// Returns the kind of the verb that gives a command of this kind. A local read has no verb of
+    /// its own, but is a form of `read`.
+    pub const fn to_verb_kind(self) -> Self {
+        match self {
+            Self::LocalRead => Self::Read,
+            Self::ServerTimeout => Self::Set,
+            kind => kind,
+        }
+    }
+
+    /// True if a condition that names this kind also means `other`. `you read` includes local reads.
+    pub(crate) fn includes(self, other: Self) -> bool {
+        self == other || self == other.to_verb_kind()
+    }
+
+    /// Returns the usage of a kind that is only a form of a verb, e.g. `read KEY locally`.
+    pub const fn usage_of_form(self) -> Option<&'static str> {
+        match self {
+            Self::LocalRead => Some("read KEY locally"),
+            Self::ServerTimeout => Some("election-timeout N SPAN"),
+            _ => None,
+        }
+    }
+
     /// Returns the most familiar verb of this kind, e.g. `latency` for [`Self::Link`].
     pub(crate) fn typical_verb(self) -> &'static str {
         match self {
@@ -108,6 +137,9 @@ impl CommandKind {
             Command::Propose { .. } | Command::ProposeIn { .. } | Command::Load(_) => Self::Propose,
             Command::Retry { .. } => Self::Retry,
             Command::OpenSession { .. } | Command::CloseSession { .. } => Self::Session,
+            Command::Read {
+                way: ReadWay::Local, ..
+            } => Self::LocalRead,
             Command::Read { .. } => Self::Read,
             Command::Crash(_) | Command::CutPower(_) | Command::Tear(_) => Self::Crash,
             Command::Restart(_) => Self::Restart,
@@ -146,8 +178,8 @@ impl CommandKind {
             Command::Disk { .. } | Command::DiskFault { .. } => Self::Disk,
             Command::Drift { .. } => Self::Drift,
             Command::PreVote(_) | Command::CheckQuorum(_) | Command::Lease(_) => Self::Protect,
+            Command::ServerTimeout { .. } => Self::ServerTimeout,
             Command::ElectionTimeout { .. }
-            | Command::ServerTimeout { .. }
             | Command::Heartbeat { .. }
             | Command::Batch { .. }
             | Command::UncommittedLimit { .. }

@@ -106,6 +106,23 @@ impl Condition {
             .any(|predicate| matches!(predicate, ClusterPredicate::EntryEverywhere(_)))
     }
 
+    /// Returns for each alternative the claims that must be true for it to be met. Of the
+    /// predicates, only an entry on all servers implies such a claim.
+    pub(crate) fn list_necessary_claims(&self) -> Vec<Vec<Claim>> {
+        let mut alternatives = self.alternatives.clone();
+        for (claims, predicate_claims) in alternatives.iter_mut().zip(&self.predicate_claims) {
+            for claim in predicate_claims.iter().filter(|claim| !claim.is_negated) {
+                if let ClusterPredicate::EntryEverywhere(command) = &claim.predicate {
+                    claims.push(Claim {
+                        fact: Fact::Entry(command.clone(), EntryPlace::Committed),
+                        is_negated: false,
+                    });
+                }
+            }
+        }
+        alternatives
+    }
+
     fn predicates(&self) -> impl Iterator<Item = &ClusterPredicate> {
         self.predicate_claims
             .iter()

@@ -85,7 +85,7 @@ pub(crate) fn has_delayed_effect(command: &Command) -> bool {
         Command::Load(_) => false,
         Command::FireTimer(_) | Command::TieTimers(_) => true,
         _ => matches!(
-            CommandKind::of(command),
+            CommandKind::of(command).to_verb_kind(),
             Propose | Read | Retry | Session | Join | Reconfigure | Transfer
         ),
     }

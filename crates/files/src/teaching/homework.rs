@@ -29,8 +29,9 @@
 //! - `start` is an inline save, the name of a built-in scene, or a file next to the task.
 //! - A goal must be met at some moment (`reach`), at every moment (`keep`) or at the end (`end`). A
 //!   goal that is only a text has the aim `reach`.
-//! - `permit` lists the allowed [kinds of commands](crate::lesson::CommandKind). Without it, all are
-//!   allowed. `rules` lists the [rules](raft_consensus::Rule) of Raft that may be broken.
+//! - `permit` lists the allowed [kinds of commands](crate::lesson::CommandKind). Without it, all but
+//!   `wipe`, `local-read` and `server-timeout` are allowed. `rules` lists the
+//!   [rules](raft_consensus::Rule) of Raft that may be broken.
 //! - `most` limits the number of commands, and `time` the virtual seconds.
 //! - `variants` contains values for placeholders: with `variants: {"n": ["1", "2"]}`, the text `S{n}`
 //!   becomes `S1` for some students, and `S2` for the others. Each student also has another seed.
@@ -42,6 +43,7 @@
 
 pub mod answer;
 pub mod goal;
+mod goal_needs;
 pub mod grade;
 mod handout;
 mod own_start;

@@ -99,7 +99,7 @@ pub enum EntryPlace {
 
 impl Fact {
     /// Returns the fact without `earlier` and `for the first time`.
-    pub(super) fn without_tense(&self) -> &Self {
+    pub(crate) fn without_tense(&self) -> &Self {
         match self {
             Self::FirstTime(fact) | Self::Earlier(fact) => fact,
             fact => fact,

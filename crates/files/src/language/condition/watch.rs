@@ -327,7 +327,7 @@ fn is_fact_true(fact: &Fact, cluster: &ClusterView, commands: &[TimedCommand]) -
             .is_some_and(|configuration| configuration.voters == *voters && configuration.outgoing.is_none()),
         Fact::You(kind) => commands
             .iter()
-            .any(|timed_command| CommandKind::of(&timed_command.command) == *kind),
+            .any(|timed_command| kind.includes(CommandKind::of(&timed_command.command))),
     }
 }
 

@@ -1,11 +1,18 @@
 //! Checks which commands a task allows, and explains why it refuses the others.
 
-use raft_consensus::{ReadWay, Rule};
+use raft_consensus::Rule;
 use raft_simulator::playground::{Command, ServerNames};
 
 use super::Task;
 use crate::language::{RunCommandFormatter, find_verb_by_name, verbs};
 use crate::lesson::CommandKind;
+
+/// The kinds that are shortcuts to many goals. A task allows them only if `permit` names them.
+const SHORTCUT_KINDS: [CommandKind; 3] = [
+    CommandKind::Wipe,
+    CommandKind::LocalRead,
+    CommandKind::ServerTimeout,
+];
 
 /// The commands of one typed line or one key. A task allows all of them, or none.
 #[derive(Clone, Copy, Debug)]
@@ -34,12 +41,20 @@ impl<'a> AttemptedCommands<'a> {
             return Some(format_rule_refusal(forbidden, rule, &task.rules));
         }
 
-        if let Some(action) = find_action_that_no_task_allows(forbidden) {
-            return Some(format!("A task does not allow {action}"));
+        if changes_files(forbidden) {
+            return Some("A task does not allow changed files".to_owned());
         }
 
-        if CommandKind::of(forbidden) == CommandKind::Wipe {
+        let kind = CommandKind::of(forbidden);
+        if kind == CommandKind::Wipe {
             return Some("This task does not allow `wipe`. Its disks keep their data".to_owned());
+        }
+        // The task may well allow the other forms of this verb.
+        if let Some(form) = describe_form_of_verb(kind) {
+            return Some(format!(
+                "This task does not allow {form}. It allows {}",
+                task.permitted()
+            ));
         }
 
         let formatter =
@@ -97,10 +112,7 @@ impl Task {
     fn is_allowed(&self, command: &Command) -> bool {
         match rule_changed_by(command) {
             Some(rule) => self.rules.contains(&rule),
-            None => {
-                find_action_that_no_task_allows(command).is_none()
-                    && self.permit.contains(&CommandKind::of(command))
-            }
+            None => !changes_files(command) && self.permit.contains(&CommandKind::of(command)),
         }
     }
 
@@ -127,12 +139,13 @@ impl Task {
     /// Returns the verbs for the kinds in `permit`, or just `all actions` if no kind is missing.
     fn list_permitted_verbs(&self) -> Vec<&'static str> {
         if default_kinds().all(|kind| self.permit.contains(&kind)) {
-            let has_wipe = self.permit.contains(&CommandKind::Wipe);
-            return if has_wipe {
-                vec!["all actions", "wipe"]
-            } else {
-                vec!["all actions"]
-            };
+            let shortcuts = SHORTCUT_KINDS
+                .into_iter()
+                .filter(|kind| self.permit.contains(kind));
+            return ["all actions"]
+                .into_iter()
+                .chain(shortcuts.flat_map(representative_verbs))
+                .collect();
         }
 
         let mut verb_names = Vec::new();
@@ -173,16 +186,25 @@ fn representative_verbs(kind: CommandKind) -> Vec<&'static str> {
             .map(|verb| verb.name)
             .collect()
     } else {
-        vec![kind.typical_verb()]
+        vec![describe_form_of_verb(kind).unwrap_or(kind.typical_verb())]
     }
 }
 
-/// Returns the kinds of commands that a task without a `permit` list allows. A wipe would solve most tasks.
+/// Names a kind that has no verb of its own, for a student.
+const fn describe_form_of_verb(kind: CommandKind) -> Option<&'static str> {
+    match kind {
+        CommandKind::LocalRead => Some("local reads"),
+        CommandKind::ServerTimeout => Some("timeouts for a single server"),
+        _ => None,
+    }
+}
+
+/// Returns the kinds of commands that a task without a `permit` list allows.
 pub(super) fn default_kinds() -> impl Iterator<Item = CommandKind> {
     CommandKind::ALL
         .iter()
         .copied()
-        .filter(|kind| is_permittable(*kind) && *kind != CommandKind::Wipe)
+        .filter(|kind| is_permittable(*kind) && !SHORTCUT_KINDS.contains(kind))
 }
 
 /// True if `permit` governs this kind. Breaking and restoring rules is governed by `rules` instead.
@@ -190,17 +212,9 @@ fn is_permittable(kind: CommandKind) -> bool {
     !matches!(kind, CommandKind::Break | CommandKind::Keep)
 }
 
-/// Names a command that is a shortcut to many goals, although its kind is harmless. Returns `None` for
-/// any other.
-fn find_action_that_no_task_allows(command: &Command) -> Option<&'static str> {
-    match command {
-        Command::Read {
-            way: ReadWay::Local, ..
-        } => Some("local reads"),
-        Command::ServerTimeout { .. } => Some("timeouts for a single server"),
-        Command::ReplaceDisk { files, .. } if !files.is_empty() => Some("changed files"),
-        _ => None,
-    }
+/// True if a command gives a server other files. No task allows that, because they can contain any state.
+fn changes_files(command: &Command) -> bool {
+    matches!(command, Command::ReplaceDisk { files, .. } if !files.is_empty())
 }
 
 /// Returns the rule that a command breaks or restores.

@@ -127,7 +127,11 @@ pub const COMMANDS: &[(&str, &str)] = &[
     ("CloseSession(session: 4)", "the client closes it"),
     (
         "Read(query: \"get x\")",
-        "a client reads; `way` can also be `Lease`, `Log` or `Local`",
+        "a client reads; `way` can also be `Lease` or `Log`",
+    ),
+    (
+        "Read(at: 3, query: \"get x\", way: Local)",
+        "S3 answers from its own state",
     ),
     (
         "Crash(3)",
@@ -282,6 +286,9 @@ fn write_verbs_by_kind(text: &mut String) {
             let _ = writeln!(text, "\n  {main_verb}, or {kind}");
         }
 
+        if let Some(usage) = kind.usage_of_form() {
+            let _ = writeln!(text, "    {usage}");
+        }
         for verb in verbs().filter(|verb| verb.kind == *kind) {
             let _ = write!(text, "    {:<usage_width$}  {}", verb.usage, verb.description);
             if verb.example != verb.usage {

@@ -56,6 +56,6 @@ fn can_replace_command(given: &Command, planned: &Command) -> bool {
     if depends_on_server {
         given == planned
     } else {
-        CommandKind::of(given) == CommandKind::of(planned)
+        CommandKind::of(given).to_verb_kind() == CommandKind::of(planned).to_verb_kind()
     }
 }
