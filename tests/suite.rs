@@ -34,6 +34,8 @@ mod common {
 /// Commands without a screen.
 #[cfg(feature = "cli")]
 mod cli {
+    #[cfg(feature = "tui")]
+    mod ambiguous_lines;
     mod bench;
     #[cfg(feature = "tui")]
     mod check;
@@ -84,6 +86,8 @@ mod cli {
     mod run;
     #[cfg(feature = "tui")]
     mod saved_runs;
+    #[cfg(feature = "tui")]
+    mod script_lines;
     #[cfg(feature = "tui")]
     mod sharing;
     #[cfg(feature = "tui")]

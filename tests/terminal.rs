@@ -4,6 +4,7 @@
 //! While time runs, the speed of the machine decides which moments are drawn. So a test that checks
 //! content pauses first, and advances time with `:wait` or `:until`.
 
+mod key_bindings;
 pub mod person;
 mod prompt;
 mod restricted;

@@ -87,7 +87,7 @@ fn started(folder: &Path, before: &str) -> Learner {
 /// Describes everything that a command can change.
 fn state(screen: &Learner, folder: &Path) -> String {
     let input = screen.app.frame_input();
-    // The palette explains `reset` and `move`, which mean something else in other programs.
+    // The palette explains `reset`, which means something else in other programs.
     let toast = input.view.toast.clone();
     let view = View {
         last_key: None,

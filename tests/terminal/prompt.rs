@@ -176,7 +176,7 @@ fn a_hint_shows_a_surprising_meaning_before_enter() {
     let mut person = Person::starts(&START);
     for (line, hint) in [
         ("log 1 2", "# logs 1 2: begin a cluster"),
-        ("stop", "# crash 5: "),
+        ("kill", "# crash 5: "),
         ("quiz", "# quiz needs the full screen"),
     ] {
         person.sees("raft>").types(line).sees(hint).types("\x03");
@@ -184,10 +184,10 @@ fn a_hint_shows_a_surprising_meaning_before_enter() {
 
     // The arrow would insert an ordinary hint.
     person
-        .types("stop")
-        .sees("raft> stop  #")
+        .types("kill")
+        .sees("raft> kill  #")
         .types("\x1b[C 2\r")
-        .sees("raft> stop 2\n")
+        .sees("raft> kill 2\n")
         .sees("You crash S2");
     person.types("quit\r").leaves(0);
 }

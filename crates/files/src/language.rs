@@ -4,6 +4,7 @@
 //! therefore keeps the line as a [`StoredCommand`] until a [rehearsal](crate::rehearsal) reaches
 //! the time at which it runs.
 
+mod ambiguity;
 mod arguments;
 mod client;
 mod cluster;
@@ -30,6 +31,8 @@ mod wait;
 
 use raft_simulator::playground::Command;
 
+pub(crate) use self::ambiguity::translate_stored_command_word;
+pub use self::ambiguity::translate_stored_line;
 pub(crate) use self::arguments::parse_node_id;
 pub use self::arguments::{
     LEADER, ParseContext, optional_argument, parse_count, parse_server_word, reject_arguments,

@@ -231,7 +231,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             return Ok(vec![serialized_command.clone()]);
         }
 
-        let typed_line = stored_command.to_text();
+        let typed_line = self.with_parse_context(|context| stored_command.to_line_in(context));
         self.parse_command_line(&typed_line)
             .map_err(|error| stored_command.build_error(error))
     }

@@ -2,14 +2,14 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::teaching::slides::StatusOutputFormat;
+#[cfg(feature = "tui")]
+use raft_play_screen::app::repl::{ScriptView, ScriptViewReply};
 use raft_server::machine::Inspect;
 use raft_simulator::explain::attribute_commands_to_script;
 use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
 
 use super::line::{print_story_line, terminal_columns};
 use super::story::StoryPrinter;
-use crate::cli::report::format_run_report_json;
 use crate::cli::start::SceneTexts;
 use crate::cli::{Format, RunArgs};
 
@@ -22,6 +22,8 @@ pub(super) struct RunOutputWriter<'a, O> {
     pub(super) diagram: Option<Spacetime>,
     /// The width of the terminal. `None` if standard output is a file or a pipe.
     columns: Option<u16>,
+    #[cfg(feature = "tui")]
+    script_view: ScriptView,
 }
 
 enum EventPrinter {
@@ -57,6 +59,8 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
             narrator,
             diagram,
             columns: terminal_columns(),
+            #[cfg(feature = "tui")]
+            script_view: ScriptView::default(),
         }
     }
 
@@ -122,31 +126,34 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         Ok(())
     }
 
-    /// Prints the buffered rows of the Story, and then the state of the cluster.
-    pub(super) fn print_status<M: Inspect + Default>(
+    /// Prints the buffered rows of the Story, and then the answer to a line such as `status`. A line
+    /// without an answer gets a warning.
+    #[cfg_attr(
+        not(feature = "tui"),
+        expect(unused_variables, reason = "this build reads no plain scripts")
+    )]
+    pub(super) fn print_view_command<M: Inspect + Default>(
         &mut self,
+        line: &str,
         world: &mut World<M>,
-        format: StatusOutputFormat,
         scene: &SceneTexts,
+        stderr: &mut impl Write,
     ) -> io::Result<()> {
         self.flush_story()?;
 
-        match format {
-            StatusOutputFormat::Json => writeln!(
-                self.out,
-                "{}",
-                format_run_report_json(world, &scene.server_names())
-            ),
-            #[cfg(feature = "tui")]
-            StatusOutputFormat::Table => {
-                let status = raft_play_screen::draw::plain::status::format_cluster_status(
-                    world,
-                    scene.labels.as_ref(),
-                );
-                write!(self.out, "{}", status.text(self.columns, false))
+        #[cfg(not(feature = "tui"))]
+        unreachable!("this build reads no plain scripts");
+        #[cfg(feature = "tui")]
+        match self.script_view.execute_line(line, world, scene.labels.as_ref()) {
+            Ok(ScriptViewReply::Text(printout)) => write!(self.out, "{}", printout.text(self.columns, false)),
+            Ok(ScriptViewReply::Json) => {
+                let report = crate::cli::report::format_run_report_json(world, &scene.server_names());
+                writeln!(self.out, "{report}")
             }
-            #[cfg(not(feature = "tui"))]
-            StatusOutputFormat::Table => unreachable!("this build reads no plain scripts"),
+            Ok(ScriptViewReply::NeedsScreen) => {
+                writeln!(stderr, "warning: `{line}` needs the screen, so `run` skips it")
+            }
+            Err(problem) => writeln!(stderr, "warning: `{line}`: {problem}"),
         }
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::SaveFolders;
-use raft_play_files::teaching::slides::ScriptStatusRequest;
+use raft_play_files::teaching::slides::ScriptViewRequest;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{ProgramSource, TimedCommand};
@@ -34,15 +34,15 @@ pub(super) struct RunPlan {
 pub(super) struct RunTimeline {
     /// All commands in order, including those after the end.
     pub(super) commands: Vec<TimedCommand>,
-    /// The moments at which the cluster is printed.
-    pub(super) status_requests: Vec<ScriptStatusRequest>,
+    /// The lines that print the cluster, with their moments.
+    pub(super) view_requests: Vec<ScriptViewRequest>,
     pub(super) end: VirtualTime,
     /// The number of events that are executed at `end`. `u32::MAX` means all.
     pub(super) events_at_end: u32,
     /// False for a lecture, a plain script and a share code, whose authors have watched the run
     /// continue after the violation.
     pub(super) stops_at_violations: bool,
-    /// The number of typed commands and `status` lines that were dropped because they follow the
+    /// The number of typed commands and view commands that were dropped because they follow the
     /// end.
     pub(super) dropped_line_count: usize,
     /// The file of the commands, for messages.
@@ -138,19 +138,21 @@ impl RunTimeline {
         };
 
         // The JSON format prints only one object, at the end.
-        let mut status_requests = schedule.statuses;
+        let mut view_requests = schedule.view_requests;
         if args.format == Format::Json {
-            status_requests.clear();
+            for ScriptViewRequest { command, .. } in view_requests.drain(..) {
+                writeln!(stderr, "warning: `{command}` prints nothing with --format json")?;
+            }
         }
-        let late_status_count = status_requests.extract_if(.., |status| status.time > end).count();
+        let late_view_count = view_requests.extract_if(.., |request| request.time > end).count();
 
         Ok(Self {
             commands: schedule.commands,
-            status_requests,
+            view_requests,
             end: end.max(cluster.start_time()),
             events_at_end,
             stops_at_violations,
-            dropped_line_count: schedule.dropped_command_count + late_status_count,
+            dropped_line_count: schedule.dropped_command_count + late_view_count,
             script_path,
         })
     }

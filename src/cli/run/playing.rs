@@ -86,11 +86,12 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
         let commands = &timeline.commands;
         let script_path = &timeline.script_path;
 
-        // Stop at each `status` line of the script to print the cluster.
-        for status in &timeline.status_requests {
-            let player = CommandPlayer::until_moment(status.time, status.events);
-            self.play_commands(world, player, &commands[..status.command_count], script_path)?;
-            self.output.print_status(world, status.format, scene)?;
+        // Stop at each view command of the script, such as `status`, to print the cluster.
+        for request in &timeline.view_requests {
+            let player = CommandPlayer::until_moment(request.time, request.events);
+            self.play_commands(world, player, &commands[..request.command_count], script_path)?;
+            self.output
+                .print_view_command(&request.command, world, scene, stderr)?;
         }
 
         // Play the rest.

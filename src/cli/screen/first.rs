@@ -221,9 +221,22 @@ impl ScreenStartupPlan {
             move_scheduled_commands_into_script(run, &mut script, schedule.commands);
             align_script_with_saved_moment(run, &mut script);
         }
+
+        // The prompt begins at the end of the script, so it can't show the earlier moments.
+        let view_commands: Vec<String> = schedule
+            .view_requests
+            .into_iter()
+            .map(|request| request.command)
+            .collect();
+        if self.is_prompt && !view_commands.is_empty() {
+            self.remarks.push(format!(
+                "The prompt prints nothing for these lines of the script: `{}`. Type them here, or use `raft-play run`",
+                view_commands.join("`, `")
+            ));
+        }
         Ok(Some(RehearsedScript {
             script,
-            view_commands: schedule.view_commands,
+            view_commands,
         }))
     }
 }

@@ -310,7 +310,7 @@ fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliEr
     let to_cli_error = |error: ShareError| CliError::Share(error.to_string());
     if let Some(unpacked) = unpack_lecture(code) {
         let (text, reading) = unpacked.map_err(to_cli_error)?;
-        let lecture = slides::compile_shared_lecture(&text, reading)?;
+        let lecture = slides::compile_lecture_of_code(code, &text, reading)?;
         return slides::prepare_lecture_clusters(lecture, NAME_IN_MESSAGES);
     }
 

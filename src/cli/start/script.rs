@@ -10,7 +10,7 @@ use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
 use raft_play_files::save::text::read_text;
 use raft_play_files::teaching::slides::{
-    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_raft_code_block,
+    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptViewRequest, has_raft_code_block,
 };
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
@@ -60,8 +60,7 @@ pub(crate) struct RunSchedule {
     /// on a state that the run never reaches.
     pub(crate) dropped_command_count: usize,
     /// The lines that change the view instead of the cluster.
-    pub(crate) view_commands: Vec<String>,
-    pub(crate) statuses: Vec<ScriptStatusRequest>,
+    pub(crate) view_requests: Vec<ScriptViewRequest>,
     pub(crate) remarks: Vec<String>,
 }
 
@@ -226,8 +225,7 @@ impl RunSchedule {
             script,
             end: Some(end),
             dropped_command_count: 0,
-            view_commands: played.view_commands,
-            statuses: played.status_requests,
+            view_requests: played.view_requests,
             remarks,
         })
     }

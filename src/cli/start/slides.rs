@@ -7,9 +7,9 @@ use raft_play_files::save::SavedRun;
 use raft_play_files::teaching::slides::{CompiledLecture, SlideClusterSetup};
 
 #[cfg(feature = "tui")]
-pub(super) use self::with_screen::{compile_shared_lecture, load_lectures, with_compile_host};
+pub(super) use self::with_screen::{compile_lecture_of_code, load_lectures, with_compile_host};
 #[cfg(not(feature = "tui"))]
-pub(super) use self::without_screen::{compile_shared_lecture, load_lectures, with_compile_host};
+pub(super) use self::without_screen::{compile_lecture_of_code, load_lectures, with_compile_host};
 use super::WorldSource;
 use super::cluster::PreparedCluster;
 use super::script::{ScriptCommands, ScriptForm, fail_on_mistakes_or_get_remarks, segment_to_script};
@@ -147,12 +147,13 @@ mod with_screen {
 
     /// Compiles the Markdown of a lecture from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
-    pub(crate) fn compile_shared_lecture(
+    pub(crate) fn compile_lecture_of_code(
+        code: &str,
         text: &str,
         reading: LineReading,
     ) -> Result<CompiledLecture, CliError> {
-        Ok(raft_play_screen::store::markdown::compile_shared_lecture(
-            text, reading,
+        Ok(raft_play_screen::store::markdown::compile_lecture_of_code(
+            code, text, reading,
         ))
     }
 
@@ -233,7 +234,8 @@ mod without_screen {
         Err(missing_screen_error())
     }
 
-    pub(crate) fn compile_shared_lecture(
+    pub(crate) fn compile_lecture_of_code(
+        _code: &str,
         _text: &str,
         _reading: raft_play_files::language::LineReading,
     ) -> Result<CompiledLecture, CliError> {

@@ -8,7 +8,7 @@ use raft_simulator::playground::{Command, Load};
 
 use super::arguments::{ParseContext, optional_argument, parse_time_as_millis, require_argument};
 use super::reading::LineReading;
-use super::typed_request::correct_typed_request;
+use super::typed_request::correct_request_text;
 use crate::notation::ron_options;
 
 /// Parses `x=7` (proposed to the leader) or `2 x=7` (proposed to S2).
@@ -33,7 +33,7 @@ pub(super) fn parse_serialized_request(line: &str) -> Option<(&'static str, Comm
 }
 
 fn correct_request(mut request: Command, context: &ParseContext<'_>) -> Result<Command, String> {
-    correct_typed_request(&mut request, context)?;
+    correct_request_text(&mut request, context)?;
     Ok(request)
 }
 

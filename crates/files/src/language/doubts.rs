@@ -2,9 +2,11 @@
 //! cluster, although the user wants to see the log of S3.
 //!
 //! Each refusal names the commands that the user may have meant. For requests, see `typed_request`.
+//! `ambiguity` has the refused lines that stored data can contain.
 
 use raft_play_syntax::spelling::normalize_name;
 
+use super::ambiguity::refuse_ambiguous_word;
 use super::arguments::{LEADER, ParseContext, parse_node_id, parse_server_word};
 use super::reading::LineReading;
 use super::vocabulary::CanonicalLine;
@@ -49,7 +51,7 @@ pub(super) fn find_doubt_about_word(first_word: &str, line: &CanonicalLine) -> O
                 brief(name.trim())
             )
         }
-        _ => return None,
+        _ => return refuse_ambiguous_word(&word, line),
     })
 }
 

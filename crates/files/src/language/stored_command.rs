@@ -9,7 +9,10 @@ use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{ClusterCommandSpec, CommandLookupError, LineReading, parse_verb_and_arguments};
+use super::{
+    ClusterCommandSpec, CommandLookupError, LineReading, ParseContext, parse_verb_and_arguments,
+    translate_stored_line,
+};
 use crate::language::command_kind::CommandKind;
 use crate::notation::scalar::{brief, is_unsafe_to_print};
 use crate::notation::{extract_with_position_padding, ron_options};
@@ -23,6 +26,8 @@ pub struct StoredCommand {
     address: usize,
     /// Line number in the file, from 1. It is 0 if unknown.
     line: usize,
+    /// True if an ambiguous line is translated, instead of refused.
+    keeps_ambiguous_meaning: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +67,7 @@ impl From<Command> for StoredCommand {
             spelling: CommandSpelling::Released(command),
             address: 0,
             line: 0,
+            keeps_ambiguous_meaning: false,
         }
     }
 }
@@ -118,6 +124,21 @@ impl StoredCommand {
             CommandSpelling::Released(command) => super::unparse::format_as_ron(command),
             CommandSpelling::Typed(text) | CommandSpelling::Wrong(text) => text.clone(),
         }
+    }
+
+    /// Lets a line such as `join 3` keep the meaning that it had up to 0.2.0. This is for saves and
+    /// solutions, which their readers can't be asked to correct.
+    pub(crate) const fn keep_ambiguous_meaning(&mut self) {
+        self.keeps_ambiguous_meaning = true;
+    }
+
+    /// Returns the line to parse in this cluster.
+    pub(crate) fn to_line_in(&self, context: &ParseContext<'_>) -> String {
+        let line = self.to_text();
+        if !self.keeps_ambiguous_meaning {
+            return line;
+        }
+        translate_stored_line(&line, context).unwrap_or(line)
     }
 
     /// Builds an error that quotes this command and gives its line number.
@@ -212,6 +233,7 @@ impl<'de> Deserialize<'de> for StoredCommand {
             spelling,
             address: source.as_ptr().addr(),
             line: 0,
+            keeps_ambiguous_meaning: false,
         })
     }
 }

@@ -7,9 +7,11 @@ use raft_consensus::types::NodeId;
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::{Command, begins_with_store_verb};
 
-use super::arguments::{ParseContext, parse_server_word};
+use super::ambiguity::reject_semicolon_in_dialog;
+use super::arguments::{LEADER, ParseContext, parse_node_id, parse_server_word};
 use super::reading::LineReading;
 use super::verbs::parse_verb_and_arguments;
+use super::vocabulary::CanonicalLine;
 use crate::notation::scalar::brief;
 
 /// The words that can stand between a request and its server.
@@ -26,14 +28,33 @@ enum RequestKind {
     Read,
 }
 
-/// Removes the spaces around the `=` of a write and the quotes around a text, and sends a request
-/// to the server at its end. Any other command stays as it is, and so does a label such as
-/// `meet at 3`. A custom state machine gets its requests unchanged.
+/// Corrects a request whose text the user has typed into a dialog, as the parser does for a line.
 ///
 /// # Errors
 ///
 /// If the store would do something else than the user probably means, or if the server is wrong.
 pub fn correct_typed_request(command: &mut Command, context: &ParseContext<'_>) -> Result<(), String> {
+    let typed_text = find_request_text(command).unwrap_or_default().to_owned();
+    correct_request_text(command, context)?;
+
+    let text = find_request_text(command).unwrap_or_default();
+    reject_semicolon_in_dialog(text, &typed_text, context)
+}
+
+/// Returns the text of a write or a read, e.g. `x=1`. Returns `None` for any other command.
+pub(super) fn find_request_text(command: &Command) -> Option<&str> {
+    match command {
+        Command::Propose { command: text, .. }
+        | Command::ProposeIn { command: text, .. }
+        | Command::Read { query: text, .. } => Some(text),
+        _ => None,
+    }
+}
+
+/// Removes the spaces around the `=` of a write and the quotes around a text, and sends a request
+/// to the server at its end. Any other command stays as it is, and so does a label such as
+/// `meet at 3`. A custom state machine gets its requests unchanged.
+pub(super) fn correct_request_text(command: &mut Command, context: &ParseContext<'_>) -> Result<(), String> {
     if context.machine_vtable.is_custom_machine() || context.reading() == LineReading::Former {
         return Ok(());
     }
@@ -210,6 +231,38 @@ fn strip_quotes(text: &str) -> Option<&str> {
         // `"x"="1"` has two pairs.
         (!quoted_text.trim().is_empty() && !quoted_text.contains(closing)).then_some(quoted_text)
     })
+}
+
+/// Puts a text in the first kind of quotes that it doesn't contain. Returns `None` if it has all.
+pub(super) fn quote_request_text(text: &str) -> Option<String> {
+    let (opening, closing) = QUOTES.into_iter().find(|(_, closing)| !text.contains(*closing))?;
+    Some(format!("{opening}{text}{closing}"))
+}
+
+/// True if `typed_text` has `text` between a pair of quotes.
+pub(super) fn is_quoted_in(text: &str, typed_text: &str) -> bool {
+    QUOTES
+        .iter()
+        .any(|(opening, closing)| typed_text.contains(&format!("{opening}{text}{closing}")))
+}
+
+/// Quotes the request that a synonym has made of `typed_line`, if it ends in a quoted `;`.
+///
+/// A synonym drops the quotes of `set a "1;"`. Without them, its `a=1;` would be refused.
+pub(super) fn restore_quotes_around_semicolon(request: &mut CanonicalLine, typed_line: &str) {
+    let has_quoted_semicolon = typed_line.contains(";\"") || typed_line.contains(";'");
+    let is_request = ["propose", "read"].contains(&request.name);
+    if !is_request || !has_quoted_semicolon || !request.arguments.ends_with(';') {
+        return;
+    }
+
+    let text_start = match request.arguments.split_once(' ') {
+        Some((receiver, _)) if receiver == LEADER || parse_node_id(receiver).is_some() => receiver.len() + 1,
+        Some(_) | None => 0,
+    };
+    if let Some(quoted_text) = quote_request_text(&request.arguments[text_start..]) {
+        request.arguments.replace_range(text_start.., &quoted_text);
+    }
 }
 
 fn is_preposition(word: &str) -> bool {

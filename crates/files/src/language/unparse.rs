@@ -15,6 +15,7 @@ use ron::Options;
 use ron::extensions::Extensions;
 
 use super::shape::find_shape_arguments;
+use super::typed_request::find_request_text;
 use super::{ParseContext, parse_cluster_commands};
 
 /// Returns a line that parses to exactly this command in the cluster, e.g. `crash S3`. If there is
@@ -52,6 +53,23 @@ pub fn format_redirected_request(
         | Command::Read { at: to, .. } => *to = Some(server),
         _ => return None,
     }
+    Some(unparse_command(&request, context))
+}
+
+/// Returns the line of a write or a read with another text. Returns `None` for any other command.
+pub(super) fn format_request_with_text(
+    request: &Command,
+    new_text: &str,
+    context: &ParseContext<'_>,
+) -> Option<String> {
+    let mut request = request.clone();
+    let (Command::Propose { command: text, .. }
+    | Command::ProposeIn { command: text, .. }
+    | Command::Read { query: text, .. }) = &mut request
+    else {
+        return None;
+    };
+    new_text.clone_into(text);
     format_client_command(&request, &context.names.display_names())
 }
 
@@ -69,17 +87,9 @@ fn list_candidate_command_lines(command: &Command, context: &ParseContext<'_>) -
     let names = context.names.display_names();
     if let Some(line) = format_client_command(command, &names) {
         // A text that would be corrected or refused needs quotes.
-        let mut quoted_request = command.clone();
-        if let Command::Propose { command: text, .. }
-        | Command::ProposeIn { command: text, .. }
-        | Command::Read { query: text, .. } = &mut quoted_request
-        {
-            *text = format!("\"{text}\"");
-        }
-        return [Some(line), format_client_command(&quoted_request, &names)]
-            .into_iter()
-            .flatten()
-            .collect();
+        let quoted_line = find_request_text(command)
+            .and_then(|text| format_request_with_text(command, &format!("\"{text}\""), context));
+        return [Some(line), quoted_line].into_iter().flatten().collect();
     }
 
     // Only client commands contain free text. In all other lines, each `S1` is a server, so it is

@@ -9,6 +9,7 @@ mod node;
 use raft_play_syntax::spelling::is_same_name;
 use raft_simulator::playground::{Command, MachineVtable};
 
+use super::ambiguity::find_ambiguous_arguments;
 use super::arguments::ParseContext;
 use super::client::parse_serialized_request;
 use super::normalize::{ArgumentForm, normalize_arguments};
@@ -150,6 +151,19 @@ impl ClusterCommandSpec {
     /// Like [`parse`](Self::parse), but also returns the normalized line if the arguments are not
     /// in standard syntax, e.g. `crash 2,3` for `2 and 3`.
     pub fn parse_and_normalize(
+        &self,
+        arguments: &str,
+        context: &ParseContext<'_>,
+    ) -> Result<ParsedCommands, String> {
+        let parsed = self.parse_in_any_wording(arguments, context)?;
+        match find_ambiguous_arguments(self, arguments, &parsed, context) {
+            Some(ambiguous_line) => Err(ambiguous_line.refusal),
+            None => Ok(parsed),
+        }
+    }
+
+    /// Like [`parse_and_normalize`](Self::parse_and_normalize), but accepts ambiguous arguments.
+    pub(super) fn parse_in_any_wording(
         &self,
         arguments: &str,
         context: &ParseContext<'_>,

@@ -14,7 +14,7 @@ use super::doubts::{find_doubt_about_word, split_at_command_separators};
 use super::reading::LineReading;
 use super::split_command_and_arguments;
 use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};
-use super::typed_request::split_at_prepositions;
+use super::typed_request::{restore_quotes_around_semicolon, split_at_prepositions};
 use super::verbs::{find_verb_by_name, verbs};
 use crate::notation::scalar::brief;
 
@@ -293,7 +293,11 @@ impl CommandVocabulary {
             )));
         }
 
-        let canonical_line = resolve()?;
+        let mut canonical_line = resolve()?;
+        if canonical_line.is_translated && !self.machine_vtable.is_custom_machine() {
+            restore_quotes_around_semicolon(&mut canonical_line, line);
+        }
+
         let cleaned_line = strip_punctuation_and_call_parens(line);
         let (first_word, _) = split_command_and_arguments(&cleaned_line);
         match find_doubt_about_word(first_word, &canonical_line) {

@@ -34,7 +34,11 @@ pub(super) fn deserialize_save_file(text: &str) -> Result<SaveFile, SpannedError
 
     let note_commands = file.notes.iter_mut().flat_map(|note| &mut note.orders);
     let scheduled_commands = file.then.iter_mut().map(|line| &mut line.command);
-    locate_and_check_commands(note_commands.chain(scheduled_commands), text)?;
+    let mut commands: Vec<&mut StoredCommand> = note_commands.chain(scheduled_commands).collect();
+    for command in &mut commands {
+        command.keep_ambiguous_meaning();
+    }
+    locate_and_check_commands(commands, text)?;
     Ok(file)
 }
 

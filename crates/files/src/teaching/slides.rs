@@ -11,6 +11,7 @@
 //! | `included` | turns a scene or a story into slides |
 //! | `write` | exports a run as a lecture, with a `stamp` on each block that waits for a time |
 //! | `link` | converts between a lecture's text and its share code |
+//! | `translated` | keeps the meaning of ambiguous lines in a stored lecture |
 //! | `transcript` | extracts the plain text of each slide, for the search |
 //! | `check` | finds the same kinds of mistakes in scenes and scripts |
 
@@ -26,6 +27,7 @@ mod recipe;
 mod slide;
 mod stamp;
 mod transcript;
+mod translated;
 mod write;
 
 use std::collections::BTreeMap;
@@ -39,8 +41,7 @@ pub use self::check::{
     rehearse_scene_for_findings, rehearse_script_for_findings, step_of_note,
 };
 pub use self::compile::{
-    ClusterSetup, ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat,
-    is_script_command,
+    ClusterSetup, ParsedCommandScript, PlayedScript, ScriptViewRequest, is_script_command,
 };
 pub use self::content::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
@@ -58,6 +59,8 @@ pub use self::slide::{
     ClusterVisibility, InitialClusterState, LecturePart, LectureSlide, PartHeading, SlideClusterSetup,
 };
 pub(crate) use self::transcript::extract_slide_transcripts;
+use self::translated::AmbiguousLines;
+pub use self::translated::TranslatedLines;
 pub use self::write::{
     ExportedLecture, FirstSlideMoment, LectureExportError, export_run_as_lecture, has_exportable_bookmarks,
 };
@@ -108,6 +111,8 @@ pub struct CompiledLecture {
     /// The remark on the first stylesheet that hides something. The slides show that text, so they
     /// must be neither shared nor exported.
     pub hiding_stylesheet: Option<AuthorFinding>,
+    /// The ambiguous lines of a stored lecture, and what was played in their place.
+    pub translated_lines: TranslatedLines,
 }
 
 /// The services that the compiler needs from the screen: command names, view commands and files.
@@ -131,6 +136,11 @@ pub trait LectureCompileHost {
     /// It must change only the view.
     fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String>;
 
+    /// True if the lecture has come in a share code, so that its reader can't correct it.
+    fn is_lecture_received(&self) -> bool {
+        false
+    }
+
     /// Loads a save from the lecture's folder.
     fn load_save(&self, name: &str) -> Result<SavedRun, String>;
 
@@ -149,13 +159,20 @@ impl CompiledLecture {
     /// Parses and rehearses the Markdown of a lecture. `default_title` is used if it has no title.
     ///
     /// A lecture that 0.1.10 has recorded gets the former reading, if only that repeats its run.
+    /// Ambiguous lines are translated in a received lecture, and in a recording of 0.2.0 or earlier.
     pub fn compile(
         text: &str,
         default_title: &str,
         reading: LineReading,
         host: &dyn LectureCompileHost,
     ) -> Self {
-        let compile = |reading| compile::compile_lecture(text, default_title, reading, host);
+        let ambiguous_lines = if host.is_lecture_received() || stamp::may_have_recorded_ambiguous_lines(text)
+        {
+            AmbiguousLines::Translate
+        } else {
+            AmbiguousLines::Refuse
+        };
+        let compile = |reading| compile::compile_lecture(text, default_title, reading, ambiguous_lines, host);
 
         let lecture = compile(reading);
         if lecture.repeats_its_run() || reading == LineReading::Former || !stamp::has_former_stamp(text) {

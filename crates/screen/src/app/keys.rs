@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
+use raft_play_files::language::translate_stored_line;
 
 use super::App;
 use super::activity_handlers::refresh;
@@ -134,6 +135,15 @@ impl<W: Playable> App<W> {
         let action = keymap::action(self.mode(), key)
             .or_else(|| keymap::action(self.mode(), russian_key_to_latin(key)?))
             .unwrap_or_else(|| Action::Unbound(key.to_string()));
+
+        // A key in the user's configuration can have a line such as `join 3`, which is refused if it
+        // is typed. Its translation depends on the cluster, so it is made only now.
+        if let Action::Words(line) = &action
+            && let Some(explicit_line) =
+                translate_stored_line(line, &self.workspace.command_scope().parse_context())
+        {
+            return Action::Words(explicit_line);
+        }
 
         // `1` selects S1 at once, but a second digit can still turn that into S12.
         if let Action::Pick(id) | Action::MoveIntoGroup(id) = action {

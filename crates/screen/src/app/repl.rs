@@ -4,6 +4,7 @@
 //! the user has paused it.
 
 mod printed;
+mod script_view;
 mod topic;
 
 use std::time::Duration;
@@ -13,6 +14,7 @@ use raft_play_files::save::Overwrite;
 use raft_simulator::playground::{Command, ServerNames};
 
 use self::printed::PrintedSoFar;
+pub use self::script_view::{ScriptView, ScriptViewReply};
 pub(super) use self::topic::works_at_prompt;
 use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
@@ -354,16 +356,23 @@ impl<'a, W: Playable> Repl<'a, W> {
     ///
     /// Returns e.g. ``That went to the newest leader. `write 1 x=1` asks S1``.
     fn format_old_leader_hint(&self, parsed: &TypedLine) -> Option<String> {
-        let Action::Do(Command::Propose { to: None, command }) = &parsed.action else {
+        let Action::Do(request @ Command::Propose { to: None, command }) = &parsed.action else {
             return None;
         };
 
         // The leaders are sorted newest first.
         let scope = self.runner.command_scope();
         let old_leader = scope.cluster.leaders().get(1)?.id;
+        let mut line = format!(
+            "write {} {command}",
+            scope.parse_context().format_node_argument(old_leader)
+        );
+        // The text may need the quotes in which it was typed.
+        if palette::parse_line(&line, &scope).is_err() {
+            line = format_redirected_request(request, old_leader, &scope.parse_context())?;
+        }
         Some(format!(
-            "That went to the newest leader. `write {} {command}` asks {}",
-            scope.parse_context().format_node_argument(old_leader),
+            "That went to the newest leader. `{line}` asks {}",
             scope.names.of(old_leader)
         ))
     }

@@ -20,6 +20,7 @@ use crate::activity::free::FreePlay;
 use crate::cluster::session::{Playable, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::cluster::speed::Speed;
+use crate::state::action::Action;
 use crate::state::first_steps::FirstSteps;
 use crate::state::opening::Opening;
 use crate::state::servers::Servers;
@@ -186,8 +187,13 @@ impl<W: Playable> App<W> {
             self.catch_up();
 
             let result = apply_view_command(&mut self.workspace.view, line, self.workspace.session.cluster());
-            if let Err(message) = result {
-                self.workspace.show_error(message);
+            match result {
+                Ok(Action::Report) => {
+                    self.workspace
+                        .show_error("The screen has skipped `status json`. `raft-play run` prints it");
+                }
+                Ok(_) => {}
+                Err(message) => self.workspace.show_error(message),
             }
         }
     }

@@ -70,7 +70,7 @@ impl PlainPrintout {
     }
 
     /// Adds a sentence after its time, as `run` prints it.
-    fn push_with_time(&mut self, time: VirtualTime, text: &str) {
+    pub(crate) fn push_with_time(&mut self, time: VirtualTime, text: &str) {
         self.push_with_margin(&format!("{time:>9}{GAP}"), text);
     }
 

@@ -111,6 +111,18 @@ struct LectureCompileEnvironment<'a> {
     read_picture: ReadPictureFn<'a>,
     /// Returns a warning if the save with this name comes from another folder.
     check_save_location: &'a dyn Fn(&str) -> Option<String>,
+    /// True if the lecture has come in another user's share code.
+    is_received: bool,
+}
+
+impl LectureCompileEnvironment<'_> {
+    /// The environment of a received lecture, which has no folder.
+    const FOR_SHARE_CODE: Self = Self {
+        load_save: &|_| Err("A lecture from a link can open only included scenes".to_owned()),
+        read_picture: &|_| Err(PictureError::Missing),
+        check_save_location: &|_| None,
+        is_received: true,
+    };
 }
 
 impl LectureCompileHost for LectureCompileEnvironment<'_> {
@@ -149,7 +161,11 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
         }
 
         // Check the arguments by applying the command to a throwaway view.
-        apply_view_command(&mut View::default(), line, cluster)
+        apply_view_command(&mut View::default(), line, cluster).map(drop)
+    }
+
+    fn is_lecture_received(&self) -> bool {
+        self.is_received
     }
 
     fn load_save(&self, name: &str) -> Result<SavedRun, String> {
@@ -179,12 +195,17 @@ fn build_script_scope(cluster: &ClusterView) -> CommandScope<'_> {
     }
 }
 
-/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`.
-pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
+/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`. Returns its action.
+pub(crate) fn apply_view_command(
+    view: &mut View,
+    line: &str,
+    cluster: &ClusterView,
+) -> Result<Action, String> {
     // The lecture compiler has already replaced custom server names with the usual ones.
     let scope = build_script_scope(cluster);
 
-    match palette::parse_line(line, &scope)?.action {
+    let action = palette::parse_line(line, &scope)?.action;
+    match action {
         Action::ToggleFields => view.shows_fields = !view.shows_fields,
         Action::Zoom(pane) => view.zoom = pane,
         Action::Pick(id) => view.selection = Selection::Node(id),
@@ -195,7 +216,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         Action::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }
-    Ok(())
+    Ok(action)
 }
 
 /// Returns the Markdown lecture with this name, or `None` if the name means something else.
@@ -228,6 +249,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
         load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
         read_picture: &read_picture,
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
+        is_received: false,
     };
     compile_markdown(text, name, LineReading::Current, &environment)
 }
@@ -244,6 +266,7 @@ pub fn with_compile_host<T>(
         load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
         read_picture: &|_| Err(PictureError::Missing),
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
+        is_received: false,
     })
 }
 
@@ -286,9 +309,21 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
 /// Compiles the Markdown in a share code. It can't open files, because its author must not be able
 /// to read the files of its readers.
 pub fn compile_shared_lecture(text: &str, reading: LineReading) -> CompiledLecture {
-    compile_without_files(text, "lesson", reading, &|_| {
-        Err("A lecture from a link can open only included scenes".to_owned())
-    })
+    compile_markdown(
+        text,
+        "lesson",
+        reading,
+        &LectureCompileEnvironment::FOR_SHARE_CODE,
+    )
+}
+
+/// Compiles `text`, the Markdown in `code`. Unlike a received lecture, the user's own is new input.
+pub fn compile_lecture_of_code(code: &str, text: &str, reading: LineReading) -> CompiledLecture {
+    let environment = LectureCompileEnvironment {
+        is_received: !is_own_lecture_code(code),
+        ..LectureCompileEnvironment::FOR_SHARE_CODE
+    };
+    compile_markdown(text, "lesson", reading, &environment)
 }
 
 /// Compiles a lecture that was just exported from a run. The error describes its first mistake.
@@ -298,27 +333,17 @@ pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Resul
         Some((_, start)) => Ok(start.clone()),
         None => Err(String::new()),
     };
-    let lecture = compile_without_files(&exported.text, name, LineReading::Current, &load_start);
+    let environment = LectureCompileEnvironment {
+        load_save: &load_start,
+        is_received: false,
+        ..LectureCompileEnvironment::FOR_SHARE_CODE
+    };
+    let lecture = compile_markdown(&exported.text, name, LineReading::Current, &environment);
 
     if let Some(mistake) = lecture.mistakes().next() {
         return Err(format!("This run can't become a lecture. {}", mistake.text));
     }
     Ok(lecture)
-}
-
-/// Compiles a lecture that has no folder. It gets its saves from `load_save`, and has no pictures.
-fn compile_without_files(
-    text: &str,
-    name: &str,
-    reading: LineReading,
-    load_save: LoadSaveFn<'_>,
-) -> CompiledLecture {
-    let environment = LectureCompileEnvironment {
-        load_save,
-        read_picture: &|_| Err(PictureError::Missing),
-        check_save_location: &|_| None,
-    };
-    compile_markdown(text, name, reading, &environment)
 }
 
 /// Parses and rehearses a lecture. Its default title is the stem of `file_name`.

@@ -130,6 +130,8 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
         commands.extend(aliases.split_whitespace().chain([name]).map(|word| (word, name)));
     }
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
+    // The help doesn't list an alias that only stored data can use.
+    commands.extend(verbs().flat_map(|verb| verb.aliases.iter().map(|alias| (*alias, verb.name))));
 
     let file_vocabulary = CommandVocabulary::for_cluster_commands(
         raft_simulator::playground::MachineVtable::key_value(),

@@ -215,6 +215,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command(text, context, Command::Readdress),
     )
     .with_syntax("readdress N")
+    // Only stored data can use this alias. See `ambiguity`.
     .with_aliases(&["move"])
     .with_form_and_example(ArgumentForm::Servers, "readdress 2"),
     verb(

@@ -69,7 +69,18 @@ impl WrittenScript {
         let commands = file.commands.iter_mut().map(|line| &mut line.command);
         locate_and_check_commands(commands, text).map_err(to_format_error)?;
 
-        Self::try_from(file)
+        let mut written = Self::try_from(file)?;
+        if written.script.task.is_some() {
+            written.keep_ambiguous_meanings();
+        }
+        Ok(written)
+    }
+
+    /// Lets lines such as `join 3` keep their meaning, because the script is a solution.
+    pub(crate) fn keep_ambiguous_meanings(&mut self) {
+        for timed in &mut self.orders {
+            timed.stored.keep_ambiguous_meaning();
+        }
     }
 
     /// True if the script has a typed command, whose meaning depends on the cluster.

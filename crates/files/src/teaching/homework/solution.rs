@@ -83,10 +83,12 @@ impl Solution {
             return Ok(Self::from_saved_script(script));
         }
 
-        let parsed = WrittenScript::parse(text).map_err(|source| ScriptError::Format {
+        let mut parsed = WrittenScript::parse(text).map_err(|source| ScriptError::Format {
             path: path.to_owned(),
             source: diagnose_plain_command_lines(text).unwrap_or(source),
         })?;
+        // A handwritten solution need not name its task.
+        parsed.keep_ambiguous_meanings();
         let typed_lines = parsed.is_typed().then_some(parsed.orders);
 
         // In version 1, only the header comment has the title that selected the variant.

@@ -15,7 +15,7 @@ use self::block::PlayedCommandBlock;
 pub use self::block::{ClusterSetup, is_script_command};
 pub(super) use self::parts::DEEPEST_SECTION_LEVEL;
 use self::parts::{LecturePartDraft, PartVisibility};
-pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};
+pub use self::script::{ParsedCommandScript, PlayedScript, ScriptViewRequest};
 use super::content::TextSpan;
 use super::markdown::{
     CommandBlockLine, HiddenElementKind, MarkdownElement, ParsedMarkdown, parse_markdown, sanitize_line,
@@ -23,6 +23,7 @@ use super::markdown::{
 use super::recipe::RunRecipe;
 use super::slide::{InitialClusterState, SlideClusterSetup};
 use super::stamp::{CommandBlockChecksum, CommandLinesHash};
+use super::translated::AmbiguousLines;
 use super::{
     AuthorFinding, CompiledLecture, LECTURE_BYTES_MAX, LINES_MAX, LectureCompileHost, PARTS_MAX,
     REPORTED_MISTAKES_LIMIT, SLIDES_MAX, SlideContentProblem,
@@ -37,13 +38,14 @@ use crate::teaching::homework::referee::TaskLimitEnforcer;
 pub(super) struct LectureCompiler<'a, M = KeyValue> {
     host: &'a dyn LectureCompileHost,
     reading: LineReading,
+    ambiguous_lines: AmbiguousLines,
     /// The finished parts, and the findings so far.
     lecture: CompiledLecture,
     pub(super) cluster: LectureClusterState<M>,
     draft: LecturePartDraft,
     /// The view commands, such as `speed 2`, since the last `#` or `##` heading.
     view_commands: Vec<String>,
-    status_requests: Vec<ScriptStatusRequest>,
+    view_requests: Vec<ScriptViewRequest>,
     /// Enforces a task's limits on the commands of a script.
     limit_enforcer: Option<Box<TaskLimitEnforcer>>,
 }
@@ -108,6 +110,7 @@ pub(super) fn compile_lecture(
     text: &str,
     default_title: &str,
     reading: LineReading,
+    ambiguous_lines: AmbiguousLines,
     host: &dyn LectureCompileHost,
 ) -> CompiledLecture {
     let mut lecture = CompiledLecture {
@@ -131,6 +134,7 @@ pub(super) fn compile_lecture(
         lecture.findings.push(limit_mistake);
     } else if !has_markdown_mistake {
         let mut compiler = LectureCompiler::new(lecture, reading, host);
+        compiler.ambiguous_lines = ambiguous_lines;
         if let Some(title) = markdown.title {
             compiler.set_front_matter_title(title);
         }
@@ -206,11 +210,12 @@ impl<'a> LectureCompiler<'a> {
         Self {
             host,
             reading,
+            ambiguous_lines: AmbiguousLines::Refuse,
             cluster,
             draft: LecturePartDraft::new(lecture.title.clone()),
             lecture,
             view_commands: Vec::new(),
-            status_requests: Vec::new(),
+            view_requests: Vec::new(),
             limit_enforcer: None,
         }
     }
@@ -286,6 +291,23 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     /// Reports a mistake whose text begins by quoting the command.
     fn report_command_mistake(&mut self, line: &CommandBlockLine, problem: impl std::fmt::Display) {
         self.report_mistake(line.number, format!("`{}`: {problem}", brief(&line.text)));
+    }
+
+    /// Returns the text to play for a line. In a stored lecture, that is the result of `translate`,
+    /// if it has one.
+    fn translate_if_stored(
+        &mut self,
+        line: &CommandBlockLine,
+        text: &str,
+        translate: impl FnOnce(&mut Rehearsal<M>) -> Option<String>,
+    ) -> String {
+        if self.ambiguous_lines == AmbiguousLines::Translate
+            && let Some(explicit_line) = translate(&mut self.cluster.rehearsal)
+        {
+            self.lecture.translated_lines.insert(line, &explicit_line);
+            return explicit_line;
+        }
+        text.to_owned()
     }
 
     fn report_remark(&mut self, line: usize, remark: impl std::fmt::Display) {

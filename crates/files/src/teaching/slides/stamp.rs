@@ -12,15 +12,26 @@ use super::markdown::CommandBlockLine;
 use crate::save::Fingerprint;
 
 const STAMP_PREFIX: &str = "# recorded ";
-/// The end of a stamp whose lines were written for the current reading. Without it, a doubtful line
-/// that an author adds to a new recording would switch the lecture to the former reading.
-const CURRENT_READING_SUFFIX: &str = "-2";
+/// The end of a new stamp. It tells new recordings from old ones, so that a doubtful line that an
+/// author adds to a new recording is refused.
+const SUFFIX: &str = "-3";
+/// The end of a stamp of 0.2.0. Earlier stamps have no suffix.
+const SUFFIX_OF_0_2_0: &str = "-2";
 
 /// True if `text` has a stamp that 0.1.10 or an earlier release has written.
 pub(super) fn has_former_stamp(text: &str) -> bool {
-    text.lines().any(|line| {
-        CommandBlockChecksum::parse(line).is_some() && !line.trim_end().ends_with(CURRENT_READING_SUFFIX)
-    })
+    list_stamp_lines(text).any(|line| !line.ends_with(SUFFIX) && !line.ends_with(SUFFIX_OF_0_2_0))
+}
+
+/// True if `text` has a stamp of a release that accepted ambiguous lines, such as `write a=1;`.
+pub(super) fn may_have_recorded_ambiguous_lines(text: &str) -> bool {
+    list_stamp_lines(text).any(|line| !line.ends_with(SUFFIX))
+}
+
+fn list_stamp_lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines()
+        .map(str::trim_end)
+        .filter(|line| CommandBlockChecksum::parse(line).is_some())
 }
 
 /// A running hash of all command lines since a cluster started.
@@ -55,7 +66,10 @@ impl CommandBlockChecksum {
     /// Parses a line such as `# recorded 1a2b3c4d-5e6f7a8b`. Returns `None` for any other line.
     pub(super) fn parse(line: &str) -> Option<Self> {
         let hashes = line.trim().strip_prefix(STAMP_PREFIX)?;
-        let hashes = hashes.strip_suffix(CURRENT_READING_SUFFIX).unwrap_or(hashes);
+        let hashes = [SUFFIX, SUFFIX_OF_0_2_0]
+            .into_iter()
+            .find_map(|suffix| hashes.strip_suffix(suffix))
+            .unwrap_or(hashes);
         let (lines_hex, state_hex) = hashes.split_once('-')?;
         Some(Self {
             lines_hash: CommandLinesHash(u64::from_str_radix(lines_hex, 16).ok()?),
@@ -70,11 +84,11 @@ impl CommandBlockChecksum {
 }
 
 impl fmt::Display for CommandBlockChecksum {
-    /// Writes e.g. `# recorded 1a2b3c4d-5e6f7a8b-2`.
+    /// Writes e.g. `# recorded 1a2b3c4d-5e6f7a8b-3`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             formatter,
-            "{STAMP_PREFIX}{:08x}-{:08x}{CURRENT_READING_SUFFIX}",
+            "{STAMP_PREFIX}{:08x}-{:08x}{SUFFIX}",
             self.lines_hash.0, self.state_hash
         )
     }

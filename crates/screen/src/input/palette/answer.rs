@@ -105,7 +105,7 @@ fn line_to_show<'a>(command: &PaletteCommand, row: &'a PaletteRow) -> &'a str {
 
 /// Explains what a line has done if it means something else in other programs.
 ///
-/// Returns e.g. `That crashed the selected server. :pause stops time` for `stop`.
+/// Returns e.g. `That went back to the beginning. :nodes 5 begins a new cluster` for `reset`.
 fn explain_surprising_effect(
     first_word: &str,
     line: &CanonicalLine,
@@ -114,28 +114,12 @@ fn explain_surprising_effect(
     let arguments = line.arguments.as_str();
     let colon = scope.command_prefix;
     match line.name {
-        "crash" if first_word == "stop" && arguments.is_empty() => Some(format!(
-            "That crashed the selected server. {colon}pause stops time"
-        )),
         "home" if first_word == "reset" => Some(format!(
             "That went back to the beginning. {colon}nodes 5 begins a new cluster"
-        )),
-        "loss" if arguments.starts_with("0.") && !arguments.ends_with('%') => Some(format!(
-            "That set the loss to {arguments}%. For a tenth of all messages, type {colon}loss 10%"
         )),
         "wait" if arguments.parse::<f64>().is_ok() => Some(format!(
             "That waited for {arguments} seconds. For milliseconds, type {colon}wait {arguments}ms"
         )),
-        "readdress" if first_word == "move" => Some(format!(
-            "That gave the server a new address. {colon}transfer moves the leadership"
-        )),
-        "join" => {
-            let server = scope.parse_server(arguments).ok()?;
-            let (name, argument) = (scope.names.of(server), scope.format_server_argument(server));
-            Some(format!(
-                "That added a new server through {name}. To reconnect {name}, type {colon}heal {argument}"
-            ))
-        }
         _ => None,
     }
 }

@@ -132,12 +132,17 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     ) -> Result<PreparedLecture, FileError> {
         let (name, compiled) = match &file.origin {
             LectureOrigin::Name(name) => (name.clone(), self.compile_markdown(name, &file.text)),
-            LectureOrigin::Code(_) => (
+            LectureOrigin::Code(code) => (
                 "this lecture".to_owned(),
-                markdown::compile_shared_lecture(&file.text, file.reading),
+                markdown::compile_lecture_of_code(code, &file.text, file.reading),
             ),
         };
         markdown::require_no_mistakes(&compiled, &name)?;
+
+        // The user can save the text of a code as a file, in which an ambiguous line would be refused.
+        if matches!(file.origin, LectureOrigin::Code(_)) {
+            file.text = compiled.translated_lines.apply_to(&file.text);
+        }
 
         let warnings = [
             compiled.findings.clone(),

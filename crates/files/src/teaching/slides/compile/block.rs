@@ -6,7 +6,7 @@ use raft_simulator::playground::{Command, NODES_MAX};
 use super::LectureCompiler;
 use crate::language::{
     ClusterCommandSpec, LineReading, WaitCommand, find_verb_by_name, parse_count, parse_rule, parse_seed,
-    parse_switch, require_argument, split_command_and_arguments,
+    parse_switch, require_argument, split_command_and_arguments, translate_stored_command_word,
 };
 use crate::lesson::SceneNote;
 use crate::rehearsal::RunSegment;
@@ -198,7 +198,9 @@ impl LectureCompiler<'_> {
 
     /// Parses a line that is written as the user would type it on the screen.
     fn parse_typed_line(&mut self, line: &CommandBlockLine) -> Result<ScriptStatement, String> {
-        let canonical = self.host.canonicalize_line(&line.text, self.reading)?;
+        // The arguments depend on the cluster, so they are translated when the line is executed.
+        let text = self.translate_if_stored(line, &line.text, |_| translate_stored_command_word(&line.text));
+        let canonical = self.host.canonicalize_line(&text, self.reading)?;
         let arguments = canonical.arguments.as_str();
         Ok(match canonical.name {
             "nodes" => {

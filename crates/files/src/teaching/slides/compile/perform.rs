@@ -8,8 +8,10 @@ use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
 use super::block::{ScriptStatement, ScriptStatements};
-use super::script::{ScriptStatusRequest, StatusOutputFormat};
-use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, find_awaited_responder};
+use super::script::ScriptViewRequest;
+use crate::language::{
+    ClusterCommandSpec, ParseContext, WaitCommand, find_awaited_responder, translate_stored_line,
+};
 use crate::lesson::{CommandKind, Condition};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::{
@@ -34,9 +36,9 @@ struct CommandBlockState {
     unsettled: Option<UnsettledCommands>,
     /// The server whose answer the last line has waited for.
     decider: Option<NodeId>,
-    /// The `status` lines since the last command. They get their moment only after the command has
-    /// settled, so that they show its effect.
-    pending_statuses: Vec<StatusOutputFormat>,
+    /// The view commands since the last cluster command. They get their moment only after that
+    /// command has settled, so that they show its effect.
+    pending_view_commands: Vec<String>,
 }
 
 impl<M: Inspect + Default> LectureCompiler<'_, M> {
@@ -73,7 +75,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         if let Some(unsettled) = &state.unsettled {
             self.settle_at_end_of_block(unsettled, is_offscreen);
         }
-        self.convert_pending_status_lines(&mut state);
+        self.schedule_pending_view_commands(&mut state);
         state.decider
     }
 
@@ -108,17 +110,17 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         }
     }
 
-    /// Turns the pending `status` lines into requests for the current moment.
-    fn convert_pending_status_lines(&mut self, state: &mut CommandBlockState) {
+    /// Turns the pending view commands into requests for the current moment.
+    fn schedule_pending_view_commands(&mut self, state: &mut CommandBlockState) {
         let rehearsal = &self.cluster.rehearsal;
         let command_count = rehearsal.executed_command_count();
         let RunSegment {
             until: now, events, ..
         } = rehearsal.run_segment_after(command_count);
 
-        for format in state.pending_statuses.drain(..) {
-            self.status_requests.push(ScriptStatusRequest {
-                format,
+        for command in state.pending_view_commands.drain(..) {
+            self.view_requests.push(ScriptViewRequest {
+                command,
                 time: now,
                 events,
                 command_count,
@@ -156,9 +158,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
                     .validate_view_command(&view_command, &rehearsal.snapshot())
                     .map_err(RehearsalError::Unreadable)?;
 
-                if let Some(format) = StatusOutputFormat::from_view_command(&view_command) {
-                    state.pending_statuses.push(format);
-                }
+                state.pending_view_commands.push(view_command.clone());
                 self.view_commands.push(view_command);
                 Ok(())
             }
@@ -187,7 +187,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             self.cluster.rehearsal.run_until_settled(false)?;
         }
 
-        self.convert_pending_status_lines(state);
+        self.schedule_pending_view_commands(state);
         Ok(())
     }
 
@@ -203,11 +203,12 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         self.wait_for_required_message(verb, arguments)?;
 
         let command_text = format!("{} {arguments}", verb.name);
+        let command_text = command_text.trim_end();
         let mut parse_and_execute = |compiler: &mut Self| {
-            let commands = compiler
-                .cluster
-                .rehearsal
-                .parse_command_line(command_text.trim_end())?;
+            let text = compiler.translate_if_stored(line, command_text, |rehearsal| {
+                rehearsal.with_parse_context(|context| translate_stored_line(command_text, context))
+            });
+            let commands = compiler.cluster.rehearsal.parse_command_line(&text)?;
             compiler.execute_commands(line, Some(verb.name), commands, state)
         };
 
@@ -326,7 +327,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         line: &CommandBlockLine,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        self.convert_pending_status_lines(state);
+        self.schedule_pending_view_commands(state);
         let follows_command = state.unsettled.is_some();
         state.unsettled = None;
 

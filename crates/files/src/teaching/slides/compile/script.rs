@@ -36,45 +36,23 @@ pub struct PlayedScript {
     pub run: RunSegment,
     /// The scheduled commands that are still to come.
     pub scheduled: Vec<TimedCommand>,
-    /// Its view commands, such as `speed 2`.
-    pub view_commands: Vec<String>,
-    /// Its `status` lines.
-    pub status_requests: Vec<ScriptStatusRequest>,
+    /// Its view commands, such as `status` and `speed 2`.
+    pub view_requests: Vec<ScriptViewRequest>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
 }
 
-/// A moment at which a script prints the cluster.
-#[derive(Clone, Copy, Debug)]
-pub struct ScriptStatusRequest {
-    /// The output format.
-    pub format: StatusOutputFormat,
+/// A view command of a script, and the moment that it shows.
+#[derive(Clone, Debug)]
+pub struct ScriptViewRequest {
+    /// The command, e.g. `status` or `node S2`.
+    pub command: String,
     /// The time.
     pub time: VirtualTime,
     /// Number of events that are executed at that time.
     pub events: u32,
     /// Number of commands that are executed before it.
     pub command_count: usize,
-}
-
-/// The output format of a `status` line.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StatusOutputFormat {
-    /// A row for each server.
-    Table,
-    /// The object of `run --format json`.
-    Json,
-}
-
-impl StatusOutputFormat {
-    /// Parses `status` or `status json`. Returns `None` for any other view command.
-    pub(super) fn from_view_command(view_command: &str) -> Option<Self> {
-        match view_command.to_lowercase().as_str() {
-            "status" => Some(Self::Table),
-            "status json" => Some(Self::Json),
-            _ => None,
-        }
-    }
 }
 
 impl ParsedCommandScript {
@@ -201,8 +179,7 @@ impl ParsedCommandScript {
         PlayedScript {
             run: compiler.cluster.rehearsal.run_segment_after(0),
             scheduled: compiler.cluster.rehearsal.scheduled_commands(),
-            view_commands: compiler.view_commands,
-            status_requests: compiler.status_requests,
+            view_requests: compiler.view_requests,
             findings,
         }
     }
@@ -240,10 +217,11 @@ impl<'a> LectureCompiler<'a> {
             },
             host: self.host,
             reading: self.reading,
+            ambiguous_lines: self.ambiguous_lines,
             lecture: self.lecture,
             draft: self.draft,
             view_commands: self.view_commands,
-            status_requests: self.status_requests,
+            view_requests: self.view_requests,
             limit_enforcer: self.limit_enforcer,
         }
     }

@@ -77,7 +77,7 @@ fn feedback_shows_the_canonical_or_intended_command() {
         ("heal", "crash nodes 2 and 3", "That was :crash 2,3"),
         ("heal", "SET x 1", "That was :propose x=1"),
         ("isolate 1", "disconnect 2", "That was :partition 2|1|3,4,5"),
-        ("heal", "stop", ":pause stops time"),
+        ("heal", "reset", ":nodes 5 begins a new cluster"),
         ("heal", "restart 2", ":crash 2 stops it first"),
     ] {
         let mut keyboard = cluster_after(&[setup]);

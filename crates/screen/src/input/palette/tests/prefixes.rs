@@ -99,6 +99,11 @@ fn assert_prefixes_keep_their_meaning(commands: &[ReleasedCommand], vocabulary: 
             "{prefix}"
         );
 
+        // `move` is refused as ambiguous. Only stored lines keep its meaning.
+        if "move".starts_with(&prefix) {
+            continue;
+        }
+
         // No synonym may capture the prefix when it is followed by valid arguments.
         let verb = verbs().find(|verb| verb.name == name);
         let example_arguments = verb.map_or("", |verb| verb.example[name.len()..].trim());

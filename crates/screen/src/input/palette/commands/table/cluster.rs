@@ -31,7 +31,10 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
         cluster_command("reroute").with_completions(suggest_on_and_off),
         cluster_command("gossip").with_completions(suggest_on_and_off),
         cluster_command("lose-route").with_completions(suggest_known_routes),
-        cluster_command("readdress").with_completions(suggest_servers),
+        // Its alias `move` is refused as ambiguous, so the help doesn't offer it.
+        cluster_command("readdress")
+            .with_aliases(&[])
+            .with_completions(suggest_servers),
         cluster_command("prevote").with_completions(suggest_on_and_off),
         cluster_command("checkquorum").with_completions(suggest_on_and_off),
         cluster_command("break")
