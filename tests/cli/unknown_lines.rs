@@ -34,7 +34,7 @@ const PLACES: [Place; 5] = [
 ];
 
 impl Place {
-    /// Runs `lines` in a new cluster, after the lines of `setup`. Returns the error of each, if any.
+    /// Runs `lines` in a new cluster, after the lines of `setup`. A refused line yields its error.
     fn try_lines(self, setup: &str, lines: &[&str]) -> Vec<Option<String>> {
         let folder = tempdir().unwrap();
         let mut screen = Learner::with_seed(folder.path(), 42);
@@ -56,7 +56,7 @@ impl Place {
 
     /// True if `line` runs without an error, after the lines of `setup`.
     fn accepts(self, setup: &str, line: &str) -> bool {
-        const FILE_COMMANDS: [&str; 7] = ["export", "hand-in", "lamport", "record", "script", "share"];
+        const FILE_COMMANDS: [&str; 6] = ["export", "hand-in", "lamport", "record", "script", "share"];
 
         // These write into the current folder, so they need their own process.
         if self != Self::Lecture && FILE_COMMANDS.iter().any(|name| line.starts_with(name)) {
@@ -266,7 +266,7 @@ fn list_unknown_lines() -> BTreeSet<String> {
 #[ignore = "slow; ./check runs it"]
 fn each_suggested_line_is_accepted_where_it_is_suggested() {
     // Some commands need an earlier one, as `restart 2` needs a crash.
-    const SETUPS: [&str; 6] = [
+    const SETUPS: [&str; 7] = [
         WITH_LEADER,
         "wait 400ms; crash 2; cut 1-2; break one-vote-per-term; checkquorum on; x=1",
         "wait 400ms; freeze 2",

@@ -35,7 +35,7 @@ const NEGATIONS: [&str; 9] = [
     "abort", "cancel", "delete", "disable", "don't", "dont", "never", "no", "not",
 ];
 
-/// What the user may have meant.
+/// A line that the user may have meant.
 pub(super) enum Guess {
     /// The typed line without its typo.
     Correction(String),
@@ -197,7 +197,7 @@ fn correct_first_word(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
         return fit_example(find_command_by_name(name, vtable)?, place);
     }
 
-    // Keywords are so many that most words resemble one. So the rest of the line must confirm it.
+    // Most words resemble one of the many keywords, so the rest of the line must confirm the guess.
     let keywords = entries
         .iter()
         .flat_map(|entry| vocabulary.list_synonym_keywords(entry.name));
@@ -206,7 +206,7 @@ fn correct_first_word(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
 }
 
 /// Returns the commands that have `words` as the keyword of a synonym, the most likely one first. If
-/// there are none, returns the clear winner of the search, if any.
+/// there are none, returns at most one command: the clear winner of the search.
 fn list_commands_for_words(words: &str, place: &CommandPlace<'_>) -> Vec<&'static PaletteCommand> {
     let vtable = place.scope.machine_vtable;
     let mut names = build_vocabulary(vtable).find_commands_by_keyword(words);

@@ -30,7 +30,7 @@ impl CommandPlace<'_> {
             return false;
         }
 
-        // Scripts and the prompt wait for a leader, so any server can stand in for a missing one.
+        // Scripts and the prompt wait for a leader, so without one, check the line with any server.
         let scope = &self.scope;
         let line = match scope.cluster.nodes.first() {
             Some(node) if refers_to_missing_leader(line, scope.cluster) => {
