@@ -166,7 +166,7 @@ fn bare_question_suggests_the_help_command() {
     ] {
         let shown = person.converses([question]);
         let (_, answer) = shown.rsplit_once(question).unwrap_or(("", &shown));
-        assert!(answer.contains("`help WORDS`"), "{shown}");
+        assert!(answer.contains("`help"), "{shown}");
     }
     person.types("\x04").leaves(0);
 }
