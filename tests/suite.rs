@@ -34,6 +34,8 @@ mod common {
 /// Commands without a screen.
 #[cfg(feature = "cli")]
 mod cli {
+    #[cfg(feature = "tui")]
+    mod ambiguous_lines;
     mod bench;
     #[cfg(feature = "tui")]
     mod check;
@@ -85,6 +87,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod saved_runs;
     #[cfg(feature = "tui")]
+    mod script_lines;
+    #[cfg(feature = "tui")]
     mod sharing;
     #[cfg(feature = "tui")]
     mod spaced_logs;
@@ -93,11 +97,15 @@ mod cli {
     #[cfg(feature = "tui")]
     mod story;
     #[cfg(feature = "tui")]
+    mod task_permissions;
+    #[cfg(feature = "tui")]
     mod tasks;
     #[cfg(feature = "tui")]
     mod typed_times;
     #[cfg(feature = "tui")]
     mod typed_writes;
+    #[cfg(feature = "tui")]
+    mod unknown_lines;
     #[cfg(feature = "tui")]
     mod wrong_kind;
 }

@@ -10,12 +10,12 @@ use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
 use raft_play_files::save::text::read_text;
 use raft_play_files::teaching::slides::{
-    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_raft_code_block,
+    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptViewRequest, has_raft_code_block,
 };
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
-use super::kind::{has_plain_command, is_ron};
+use super::kind::{has_only_comments, has_plain_command, is_ron};
 use super::slides::with_compile_host;
 use crate::error::CliError;
 
@@ -60,8 +60,7 @@ pub(crate) struct RunSchedule {
     /// on a state that the run never reaches.
     pub(crate) dropped_command_count: usize,
     /// The lines that change the view instead of the cluster.
-    pub(crate) view_commands: Vec<String>,
-    pub(crate) statuses: Vec<ScriptStatusRequest>,
+    pub(crate) view_requests: Vec<ScriptViewRequest>,
     pub(crate) remarks: Vec<String>,
 }
 
@@ -101,8 +100,9 @@ impl ScriptText {
         // A `.ron` file without any plain command is probably broken RON, and the RON parser
         // explains the usual mistakes.
         let has_ron_extension = self.path.extension() == Some("ron".as_ref());
-        let is_meant_as_ron =
-            begins_like_ron || (has_ron_extension && !has_plain_command(save_store, &name, &self.text));
+        let has_other_content =
+            || !has_only_comments(&self.text) && !has_plain_command(save_store, &name, &self.text);
+        let is_meant_as_ron = begins_like_ron || (has_ron_extension && has_other_content());
 
         let form = if is_meant_as_ron {
             ScriptForm::Timed(self.parse_timed()?)
@@ -225,8 +225,7 @@ impl RunSchedule {
             script,
             end: Some(end),
             dropped_command_count: 0,
-            view_commands: played.view_commands,
-            statuses: played.status_requests,
+            view_requests: played.view_requests,
             remarks,
         })
     }

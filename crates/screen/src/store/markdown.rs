@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::language::{CanonicalLine, LineReading};
+use raft_play_files::language::{CanonicalLine, LineReading, ParseContext};
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::ShareError;
@@ -11,9 +11,9 @@ use raft_play_files::teaching::lookup::find_distant_save_warning;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
 use raft_play_files::teaching::slides::{
     AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
-    find_included_lecture_text, is_own_lecture_code,
+    find_included_lecture_text, is_own_lecture_code, is_script_command,
 };
-use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
+use raft_simulator::playground::{ClusterView, Command, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
 
 use super::error::FileError;
@@ -24,11 +24,14 @@ use crate::cluster::progress::Watcher;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::notes;
 use crate::draw::slide::SlideLayout;
-use crate::input::palette::{self, CommandScope};
+use crate::input::palette::{self, CommandPlace, CommandScope};
 use crate::state::action::Action;
 use crate::state::servers::Servers;
 use crate::state::slide::{LectureSlides, ShownSlide, SlidePosition};
 use crate::state::view::{Host, Selection, View};
+
+/// The commands of the screen that a lecture or a script can have.
+const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
 /// The text of an open Markdown lecture.
 #[derive(Clone, Debug)]
@@ -108,22 +111,49 @@ struct LectureCompileEnvironment<'a> {
     read_picture: ReadPictureFn<'a>,
     /// Returns a warning if the save with this name comes from another folder.
     check_save_location: &'a dyn Fn(&str) -> Option<String>,
+    /// True if the lecture has come in another user's share code.
+    is_received: bool,
+}
+
+impl LectureCompileEnvironment<'_> {
+    /// The environment of a received lecture, which has no folder.
+    const FOR_SHARE_CODE: Self = Self {
+        load_save: &|_| Err("A lecture from a link can open only included scenes".to_owned()),
+        read_picture: &|_| Err(PictureError::Missing),
+        check_save_location: &|_| None,
+        is_received: true,
+    };
 }
 
 impl LectureCompileHost for LectureCompileEnvironment<'_> {
     fn canonicalize_line(&self, typed: &str, reading: LineReading) -> Result<CanonicalLine, String> {
-        palette::canonicalize_line_without_scope(
-            typed,
-            reading,
-            "`raft-play grade --words` lists the commands",
-        )
+        palette::canonicalize_line_without_scope(typed, reading)
+    }
+
+    fn explain_refusal(
+        &self,
+        typed: &str,
+        problem: &str,
+        context: &ParseContext<'_>,
+        permits: &dyn Fn(&[Command]) -> bool,
+    ) -> String {
+        let names = context.names.display_names();
+        let place = CommandPlace {
+            scope: CommandScope {
+                names: &names,
+                machine_vtable: context.machine_vtable,
+                ..build_script_scope(context.cluster)
+            },
+            supports: &|name, _| is_script_command(name) || VIEW_COMMANDS.contains(&name),
+            permits,
+        };
+        palette::explain_refusal(typed, problem, &place)
     }
 
     /// Checks that `line` is a valid command for the view, such as `speed 2`.
     fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `status`, `fields`, `zoom`, `node` and `speed`. The prompt of `--repl` has the others";
-        const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
         let command_name = line.split(' ').next().unwrap_or_default();
         if !VIEW_COMMANDS.contains(&command_name) {
@@ -131,7 +161,11 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
         }
 
         // Check the arguments by applying the command to a throwaway view.
-        apply_view_command(&mut View::default(), line, cluster)
+        apply_view_command(&mut View::default(), line, cluster).map(drop)
+    }
+
+    fn is_lecture_received(&self) -> bool {
+        self.is_received
     }
 
     fn load_save(&self, name: &str) -> Result<SavedRun, String> {
@@ -147,10 +181,9 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
     }
 }
 
-/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`.
-pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
-    let scope = CommandScope {
-        // The lecture compiler has already replaced custom server names with the usual ones.
+/// Returns the scope of a line in a lecture or a script, for the key-value store and the usual names.
+fn build_script_scope(cluster: &ClusterView) -> CommandScope<'_> {
+    CommandScope {
         names: ServerNames::usual(),
         machine_vtable: MachineVtable::key_value(),
         cluster,
@@ -159,9 +192,20 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         command_prefix: CommandPrefix::Colon,
         host: Host::Terminal,
         servers: Servers::Simulated,
-    };
+    }
+}
 
-    match palette::parse_line(line, &scope)?.action {
+/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`. Returns its action.
+pub(crate) fn apply_view_command(
+    view: &mut View,
+    line: &str,
+    cluster: &ClusterView,
+) -> Result<Action, String> {
+    // The lecture compiler has already replaced custom server names with the usual ones.
+    let scope = build_script_scope(cluster);
+
+    let action = palette::parse_line(line, &scope)?.action;
+    match action {
         Action::ToggleFields => view.shows_fields = !view.shows_fields,
         Action::Zoom(pane) => view.zoom = pane,
         Action::Pick(id) => view.selection = Selection::Node(id),
@@ -172,7 +216,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         Action::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }
-    Ok(())
+    Ok(action)
 }
 
 /// Returns the Markdown lecture with this name, or `None` if the name means something else.
@@ -205,6 +249,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
         load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
         read_picture: &read_picture,
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
+        is_received: false,
     };
     compile_markdown(text, name, LineReading::Current, &environment)
 }
@@ -221,6 +266,7 @@ pub fn with_compile_host<T>(
         load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
         read_picture: &|_| Err(PictureError::Missing),
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
+        is_received: false,
     })
 }
 
@@ -263,9 +309,21 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
 /// Compiles the Markdown in a share code. It can't open files, because its author must not be able
 /// to read the files of its readers.
 pub fn compile_shared_lecture(text: &str, reading: LineReading) -> CompiledLecture {
-    compile_without_files(text, "lesson", reading, &|_| {
-        Err("A lecture from a link can open only included scenes".to_owned())
-    })
+    compile_markdown(
+        text,
+        "lesson",
+        reading,
+        &LectureCompileEnvironment::FOR_SHARE_CODE,
+    )
+}
+
+/// Compiles `text`, the Markdown in `code`. Unlike a received lecture, the user's own is new input.
+pub fn compile_lecture_of_code(code: &str, text: &str, reading: LineReading) -> CompiledLecture {
+    let environment = LectureCompileEnvironment {
+        is_received: !is_own_lecture_code(code),
+        ..LectureCompileEnvironment::FOR_SHARE_CODE
+    };
+    compile_markdown(text, "lesson", reading, &environment)
 }
 
 /// Compiles a lecture that was just exported from a run. The error describes its first mistake.
@@ -275,27 +333,17 @@ pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Resul
         Some((_, start)) => Ok(start.clone()),
         None => Err(String::new()),
     };
-    let lecture = compile_without_files(&exported.text, name, LineReading::Current, &load_start);
+    let environment = LectureCompileEnvironment {
+        load_save: &load_start,
+        is_received: false,
+        ..LectureCompileEnvironment::FOR_SHARE_CODE
+    };
+    let lecture = compile_markdown(&exported.text, name, LineReading::Current, &environment);
 
     if let Some(mistake) = lecture.mistakes().next() {
         return Err(format!("This run can't become a lecture. {}", mistake.text));
     }
     Ok(lecture)
-}
-
-/// Compiles a lecture that has no folder. It gets its saves from `load_save`, and has no pictures.
-fn compile_without_files(
-    text: &str,
-    name: &str,
-    reading: LineReading,
-    load_save: LoadSaveFn<'_>,
-) -> CompiledLecture {
-    let environment = LectureCompileEnvironment {
-        load_save,
-        read_picture: &|_| Err(PictureError::Missing),
-        check_save_location: &|_| None,
-    };
-    compile_markdown(text, name, reading, &environment)
 }
 
 /// Parses and rehearses a lecture. Its default title is the stem of `file_name`.
