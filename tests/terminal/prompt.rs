@@ -165,7 +165,9 @@ fn bare_question_suggests_the_help_command() {
         "why does a leader append a no-op?",
     ] {
         let shown = person.converses([question]);
-        let (_, answer) = shown.rsplit_once(question).unwrap_or(("", &shown));
+        let (_, answer) = shown
+            .rsplit_once(&format!("> {question}"))
+            .unwrap_or(("", &shown));
         assert!(answer.contains("`help"), "{shown}");
     }
     person.types("\x04").leaves(0);

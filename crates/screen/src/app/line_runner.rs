@@ -16,7 +16,6 @@ use raft_simulator::playground::{BranchId, Command, Moment};
 use super::App;
 use super::activity_handlers::{recovery, refresh, slides, time};
 use super::handlers::{refusal, travel};
-use super::repl::works_at_prompt;
 use crate::cluster::session::{Playable, RewindableCluster, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
@@ -81,6 +80,8 @@ pub(super) struct LineRunner<'a, W: Playable> {
     pub(super) toasts: Vec<Toast>,
     /// True while the lines of `--do` are executed. They all come before time runs by itself.
     pub(super) is_running_startup_lines: bool,
+    /// False for an action that the host can't execute, so that no error suggests it.
+    pub(super) host_supports: fn(&Action) -> bool,
     pending: Option<PendingCommands>,
     /// The latest leader before a command.
     last_leader: Option<NodeId>,
@@ -116,6 +117,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             app,
             toasts: Vec::new(),
             is_running_startup_lines: false,
+            host_supports: |_| true,
             pending: None,
             last_leader: None,
             last_settling: None,
@@ -227,8 +229,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// Returns `problem`, the error for the line `typed`, with advice on what to type instead.
     fn explain_refusal(&self, typed: &str, problem: &str) -> String {
         let cx = &self.app.workspace;
-        let host_supports = |action: &Action| !cx.toast_state.is_at_prompt || works_at_prompt(action);
-        refusal::explain_refused_line_in_scope(cx, self.command_scope(), typed, problem, host_supports)
+        refusal::explain_refused_line_in_scope(cx, self.command_scope(), typed, problem, self.host_supports)
     }
 
     /// Parses a line. For a cluster command, first lets time run until the command

@@ -13,8 +13,7 @@ use raft_play_files::save::Overwrite;
 use raft_simulator::playground::{Command, ServerNames};
 
 use self::printed::PrintedSoFar;
-pub(super) use self::topic::works_at_prompt;
-use self::topic::{PrintedPane, ReplReplyKind};
+use self::topic::{PrintedPane, ReplReplyKind, works_at_prompt};
 use super::App;
 use super::activity_handlers::{lecture, time};
 use super::handlers::{saving, travel};
@@ -61,8 +60,10 @@ impl<'a, W: Playable> Repl<'a, W> {
         app.workspace.is_laid_out_by_host = true;
         app.workspace.view.pace = Pace::Paused;
 
+        let mut runner = LineRunner::new(app);
+        runner.host_supports = works_at_prompt;
         Self {
-            runner: LineRunner::new(app),
+            runner,
             format_json_report,
             is_paused,
             reply: ReplReply::default(),

@@ -38,7 +38,7 @@ pub(super) enum PrintedPane {
 }
 
 /// True if the prompt can execute `action`, without the full screen and without further input.
-pub(in crate::app) fn works_at_prompt(action: &Action) -> bool {
+pub(super) fn works_at_prompt(action: &Action) -> bool {
     !matches!(
         ReplReplyKind::from_action(action),
         ReplReplyKind::Incomplete | ReplReplyKind::NeedsScreen
