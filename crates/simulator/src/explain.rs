@@ -39,6 +39,7 @@ pub use self::decision::{ConsistencyCheck, ConsistencyCheckResult, ServerDecisio
 pub use self::effects::{ServerEffect, ServerEffectExtractor};
 pub use self::election::{ElectionAttempt, VoteExchange, VoterDecision};
 pub use self::faults::reach::{LostContactDirection, ReachableVoters};
+pub use self::faults::timeouts::SimilarTimeouts;
 pub use self::faults::{FaultHistory, FaultKind, InjectedFault, is_slower_than_usual};
 pub use self::line_facts::{
     AppendPurpose, LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, LineFacts,

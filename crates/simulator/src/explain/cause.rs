@@ -130,6 +130,8 @@ pub enum MissedHeartbeatReason {
     Down(NodeId),
     /// This leader has stopped, and now runs again as a follower.
     Restarted(NodeId),
+    /// This leader has lost its disk, and with it its role.
+    LostDisk(NodeId),
     /// This leader is frozen, or was.
     Frozen(NodeId),
     /// The server itself was frozen.

@@ -239,6 +239,10 @@ impl CauseTracker {
                 self.triggers.on_message_delivered(context, envelope);
                 StoryLineCause::default()
             }
+            (TraceEvent::Commanded(Command::ReplaceDisk { node, .. }), _) => {
+                self.triggers.on_disk_replaced(context, *node);
+                StoryLineCause::default()
+            }
             (TraceEvent::Started { node, .. }, _) => {
                 self.triggers.on_server_started(context, *node);
                 StoryLineCause::from_lines([current_command()])

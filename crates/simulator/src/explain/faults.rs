@@ -3,6 +3,7 @@
 pub(crate) mod needed;
 pub(crate) mod reach;
 pub(crate) mod side_effects;
+pub(crate) mod timeouts;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -76,8 +77,8 @@ pub enum FaultKind {
     FastClock(NodeId),
     /// The server's clock runs slow.
     SlowClock(NodeId),
-    /// Election timeouts can be shorter than usual, at one server or at all.
-    ShortTimeouts(Option<NodeId>),
+    /// Election timeouts have this range, at one server or at all. The usual range is an exception.
+    ElectionTimeouts(Option<NodeId>, Span),
     /// All election timeouts are equal.
     EqualTimeouts,
     /// Heartbeats are rarer than usual.
@@ -151,7 +152,13 @@ impl FaultKind {
             Self::BrokenDisk(id) => ("a failing disk", has_server(id)),
             Self::LostDisk(id) => ("a lost disk", has_server(id)),
             Self::FastClock(id) | Self::SlowClock(id) => ("a drifting clock", has_server(id)),
-            Self::ShortTimeouts(server) => ("short timeouts", server.is_none_or(has_server)),
+            Self::ElectionTimeouts(server, range) if timeouts::is_short(range) => {
+                ("short timeouts", server.is_none_or(has_server))
+            }
+            Self::ElectionTimeouts(server, range) => (
+                "fixed timeouts",
+                range.min() == range.max() && server.is_none_or(has_server),
+            ),
             Self::EqualTimeouts => ("equal timeouts", true),
             Self::RareHeartbeats => ("rare heartbeats", true),
             Self::RuleOff(_) => return None,
@@ -159,7 +166,7 @@ impl FaultKind {
         is_affecting.then_some(name)
     }
 
-    /// True if `later` sets the same property on all the links or disks that this fault applies to.
+    /// True if `later` sets the same property on all the links or servers that this fault applies to.
     fn is_setting_overridden_by(&self, later: &Self) -> bool {
         match (self, later) {
             (Self::Loss(links, _), Self::Loss(later_links, _))
@@ -167,21 +174,24 @@ impl FaultKind {
             | (Self::Stragglers(links, _), Self::Stragglers(later_links, _)) => {
                 later_links.is_none() || later_links == links
             }
-            (Self::DiskLatency(disk, _), Self::DiskLatency(later_disk, _)) => {
-                later_disk.is_none() || later_disk == disk
+            (Self::DiskLatency(server, _), Self::DiskLatency(later_server, _))
+            | (Self::ElectionTimeouts(server, _), Self::ElectionTimeouts(later_server, _)) => {
+                later_server.is_none() || later_server == server
             }
             (Self::Partition(_), Self::Partition(_)) => true,
             _ => false,
         }
     }
 
-    /// True if this fault is a setting of the link from `from` to `to`, or of the disk of `to`.
+    /// True if this fault is a setting of the link from `from` to `to`, or of the server `to`.
     fn is_setting_for(&self, from: NodeId, to: NodeId) -> bool {
         match *self {
             Self::Loss(links, _) | Self::Latency(links, _) | Self::Stragglers(links, _) => {
                 includes_link(links, from, to)
             }
-            Self::DiskLatency(disk, _) => disk.is_none_or(|id| id == to),
+            Self::DiskLatency(server, _) | Self::ElectionTimeouts(server, _) => {
+                server.is_none_or(|id| id == to)
+            }
             _ => false,
         }
     }
@@ -223,10 +233,8 @@ impl FaultHistory {
         for &id in &cluster.replaced_disks {
             faults.begin_fault(FaultKind::LostDisk(id), None);
         }
-        for (&id, timeouts) in &cluster.election_timeouts {
-            if timeouts.min() < Settings::default().election_timeout.min() {
-                faults.begin_fault(FaultKind::ShortTimeouts(Some(id)), None);
-            }
+        for (&id, &range) in &cluster.election_timeouts {
+            faults.begin_fault(FaultKind::ElectionTimeouts(Some(id), range), None);
         }
 
         for node in &cluster.nodes {
@@ -255,8 +263,8 @@ impl FaultHistory {
             self.begin_fault(FaultKind::DiskLatency(None, settings.disk.latency), None);
         }
 
-        if settings.election_timeout.min() < defaults.election_timeout.min() {
-            self.begin_fault(FaultKind::ShortTimeouts(None), None);
+        if settings.election_timeout != defaults.election_timeout {
+            self.begin_fault(FaultKind::ElectionTimeouts(None, settings.election_timeout), None);
         }
         if settings.election_timeout.min() == settings.election_timeout.max() {
             self.begin_fault(FaultKind::EqualTimeouts, None);
@@ -317,7 +325,7 @@ impl FaultHistory {
         ended_faults.find(|fault| fault.kind == *kind)
     }
 
-    /// Returns the setting of one kind that is in force for a link, or for the disk of `to`.
+    /// Returns the setting of one kind that is in force for a link, or for the server `to`.
     ///
     /// A later setting overrides an earlier one.
     fn find_effective_setting(
@@ -428,15 +436,6 @@ impl FaultHistory {
         })
     }
 
-    /// Returns the line of the fault behind a timer that is known to be short.
-    pub(crate) fn origin_of_short_timer(&self, id: NodeId) -> Option<StoryLineId> {
-        let short_timeouts = [Some(id), None].map(FaultKind::ShortTimeouts);
-        if let Some(line) = short_timeouts.iter().find_map(|kind| self.origin_of(kind)) {
-            return Some(line);
-        }
-        self.find_latest_origin(|kind| short_timeouts.contains(kind) || *kind == FaultKind::FastClock(id))
-    }
-
     /// Begins a fault, unless it is active already. If it has a line, it ends the faults it
     /// replaces.
     pub(crate) fn begin_fault(&mut self, kind: FaultKind, origin: Option<StoryLineId>) {
@@ -500,7 +499,6 @@ impl FaultHistory {
         use FaultKind::{Cut, Partition};
 
         let defaults = Settings::default();
-        let is_short_timeout = |millis| Duration::from_millis(millis) < defaults.election_timeout.min();
         match *command {
             Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) => self.mark_server_down(id, line),
             Command::Restart(id) => self.set_fault_active(FaultKind::Down(id), false, line),
@@ -561,15 +559,10 @@ impl FaultHistory {
             }
             Command::ElectionTimeout { min_ms, max_ms } => {
                 self.set_fault_active(FaultKind::EqualTimeouts, min_ms == max_ms, line);
-                self.end_faults(line, |kind| matches!(kind, FaultKind::ShortTimeouts(_)));
-                self.set_fault_active(FaultKind::ShortTimeouts(None), is_short_timeout(min_ms), line);
+                self.set_election_timeouts(None, min_ms, max_ms, line);
             }
-            Command::ServerTimeout { node, min_ms, .. } => {
-                self.replace_fault(
-                    FaultKind::ShortTimeouts(Some(node)),
-                    is_short_timeout(min_ms),
-                    line,
-                );
+            Command::ServerTimeout { node, min_ms, max_ms } => {
+                self.set_election_timeouts(Some(node), min_ms, max_ms, line);
             }
             Command::Heartbeat { every_ms } => {
                 let is_rare = Duration::from_millis(every_ms) > defaults.heartbeat;

@@ -72,6 +72,7 @@ impl UnpromptedElection {
                     | MissedHeartbeatReason::Fired
                     | MissedHeartbeatReason::Down(_)
                     | MissedHeartbeatReason::Restarted(_)
+                    | MissedHeartbeatReason::LostDisk(_)
                     | MissedHeartbeatReason::Frozen(_)
             )
         );

@@ -149,13 +149,21 @@ impl ElectionTriggers {
     }
 
     pub(super) fn on_server_started(&mut self, context: CauseContext<'_>, id: NodeId) {
-        let is_restart = |command: &Command| *command == Command::Restart(id);
+        let is_restart = |command: &Command| matches!(*command, Command::Restart(node) | Command::ReplaceDisk { node, .. } if node == id);
 
         let server = self.server_mut(id);
         server.leader = None;
         server.last_contact = context.line;
         server.missed.clear();
         server.restart = context.commands.find_command_given_at(context.now, is_restart);
+    }
+
+    /// Records the end of a leadership, if the server that loses its disk is a leader.
+    pub(super) fn on_disk_replaced(&mut self, context: CauseContext<'_>, id: NodeId) {
+        if context.memory.node(id).role_name() == RoleName::Leader {
+            let silence = Silence::new(MissedHeartbeatReason::LostDisk(id), Some(context.line));
+            self.server_mut(id).leadership_end = Some(silence);
+        }
     }
 
     /// Records the end of a leadership, if the stopped server was a leader.

@@ -301,6 +301,7 @@ impl NarratorNodeMemory {
     /// Forgets what the server knew. The entries of a disk with files are corrected at its start.
     pub(super) fn on_disk_replaced(&mut self, is_empty: bool) {
         self.is_down = true;
+        self.role = RoleDetails::Follower;
         self.members = None;
         if is_empty {
             *self = Self {

@@ -59,6 +59,7 @@ impl MissedHeartbeatReason {
             Self::Fired => "its timer was ended early".to_owned(),
             Self::Down(leader) => format!("{} has stopped, and so have its heartbeats", name(leader)),
             Self::Restarted(leader) => format!("{} has restarted, and no longer leads", name(leader)),
+            Self::LostDisk(leader) => format!("{} has lost its disk, and no longer leads", name(leader)),
             Self::Frozen(leader) => format!("{} sends no heartbeats while it is frozen", name(leader)),
             Self::WasFrozen => "its timer ran out while it was frozen".to_owned(),
             Self::WasLeader => "it no longer leads, and no other server does".to_owned(),
@@ -117,7 +118,7 @@ impl ElectionFailure {
             ElectionFailureKind::Intercepted => "a request or a vote was dropped or held".to_owned(),
             ElectionFailureKind::OldLog => format!("the log of {candidate} is not up-to-date"),
             ElectionFailureKind::Ignored => {
-                format!("{candidate} needs a voter that has just heard a leader, and ignores it")
+                format!("voters that still hear a leader refuse to vote for {candidate}")
             }
             ElectionFailureKind::ShortTimeout(timeout) => {
                 format!(
