@@ -203,7 +203,10 @@ impl Screen {
             if self.has_group_separator(left, y) {
                 starts_group = true;
             }
-            let name = (left..=term_start).find_map(|x| Some((x, self.parse_server_name(x, y)?)));
+
+            // Search from the right, because the previous block can end in an entry such as `remove S19`.
+            let mut columns = (left..=term_start).rev();
+            let name = columns.find_map(|x| Some((x, self.parse_server_name(x, y)?)));
             let Some((name_x, (id, name_end))) = name else {
                 continue;
             };
