@@ -51,6 +51,8 @@ pub struct VoteExchange {
     incident: Option<DeliveryIncident>,
     /// The refusal that a lost request would have got. If there is one, the loss has cost no vote.
     predicted_refusal: Option<VoteRefusal>,
+    /// True if the voter's log was newer than the candidate's, when the request arrived or was lost.
+    has_newer_log: bool,
     /// The longest wait for a disk or the network, if any wait was unusually long.
     longest_delay: Option<VoteDelay>,
 }
@@ -325,6 +327,7 @@ impl ElectionTracker {
         if exchange.copies_in_flight == 0 {
             exchange.incident = Some(incident);
             exchange.predicted_refusal = failure::predict_refusal(envelope, memory);
+            exchange.has_newer_log |= failure::is_receiver_log_newer(envelope, memory);
         }
     }
 
@@ -367,7 +370,7 @@ impl ElectionTracker {
                 if let Some(decision) = VoterDecision::from_event(event)
                     && let Some(request) = &memory.node(server).last_received
                 {
-                    self.track_voter_decision(request, decision, record.at);
+                    self.track_voter_decision(request, decision, record.at, memory);
                 }
             }
         }
@@ -422,11 +425,18 @@ impl ElectionTracker {
     }
 
     /// Records a voter's first decision about a request. Decisions about duplicates are ignored.
-    fn track_voter_decision(&mut self, request: &Envelope, decision: VoterDecision, now: VirtualTime) {
+    fn track_voter_decision(
+        &mut self,
+        request: &Envelope,
+        decision: VoterDecision,
+        now: VirtualTime,
+        memory: &NarratorMemory,
+    ) {
         if let Some((exchange, VoteExchangeStage::RequestInFlight)) = self.find_exchange_of_message(request)
             && exchange.phase < VoteExchangeStage::VoterSaves
         {
             exchange.reply = Some(decision);
+            exchange.has_newer_log = failure::is_receiver_log_newer(request, memory);
             exchange.enter_phase(VoteExchangeStage::VoterSaves, now);
         }
     }

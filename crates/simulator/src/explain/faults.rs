@@ -105,6 +105,30 @@ fn select_links(servers: &[NodeId], from: Option<NodeId>, to: Option<NodeId>) ->
     links
 }
 
+/// Returns the links whose sender lacks the current address of the receiver.
+pub(super) fn list_missing_addresses(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
+    // A server without any route is observed or recorded, so its addresses are unknown.
+    let senders = cluster
+        .nodes
+        .iter()
+        .filter(|node| !node.routes.known().is_empty());
+
+    let mut links = Vec::new();
+    for sender in senders {
+        for receiver in cluster.nodes.iter().filter(|node| node.id != sender.id) {
+            if sender.routes.address_of(receiver.id) != Some(&receiver.routes.own().address) {
+                links.push((sender.id, receiver.id));
+            }
+        }
+
+        // A joining server is a learner at once, but starts only when its entry is committed.
+        let learners = sender.log.configuration().learners.iter();
+        let absent_learners = learners.filter(|id| cluster.node(**id).is_none());
+        links.extend(absent_learners.flat_map(|id| [(sender.id, *id), (*id, sender.id)]));
+    }
+    links
+}
+
 impl FaultKind {
     /// True if this fault keeps every message of `from` from having an effect on `to`.
     ///
@@ -228,6 +252,10 @@ impl FaultHistory {
             if !faults.is_cut(from, to) {
                 faults.begin_fault(FaultKind::Cut(from, to), None);
             }
+        }
+
+        for (from, to) in list_missing_addresses(cluster) {
+            faults.begin_fault(FaultKind::NoAddress(from, to), None);
         }
 
         for &id in &cluster.replaced_disks {

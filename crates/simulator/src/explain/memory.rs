@@ -68,7 +68,7 @@ pub(crate) struct NarratorMemory {
     /// The latest proposals that servers have forwarded. If such a server wins an election, it
     /// appends them itself.
     forwarded_proposals: BTreeMap<(ProposalId, NodeId), Payload>,
-    /// The last proposal of a client.
+    /// The last proposal of the user, which `retry` repeats.
     last_proposed: Option<Payload>,
     /// The configuration before each of the latest changes of the members.
     replaced_configurations: BTreeMap<LogPosition, Arc<Configuration>>,
@@ -262,7 +262,9 @@ impl NarratorMemory {
         nodes.iter().copied().filter(is_down).collect()
     }
 
-    /// True if the newest leader does not count a server among the members.
+    /// True if the newest leader no longer counts a server among the members.
+    ///
+    /// A leader that lacks the entry with which the server has joined has never counted it.
     pub(super) fn is_removed(&self, id: NodeId) -> bool {
         let Some(win) = self.elections.newest_win() else {
             return false;
@@ -271,7 +273,7 @@ impl NarratorMemory {
         leader
             .members
             .as_ref()
-            .is_some_and(|members| !members.is_member(id))
+            .is_some_and(|members| !members.is_member(id) && id <= members.last_id)
     }
 
     /// Returns the number of voters in the newest leader's configuration, or else that of all servers.
@@ -399,7 +401,13 @@ impl NarratorMemory {
         match &record.what {
             TraceEvent::WriteBegun { node, due, .. } => self.node_mut(*node).on_write_begun(*due, record.at),
             TraceEvent::Commanded(Command::TieTimers(servers)) => self.on_timers_tied(servers, record.at),
-            TraceEvent::Commanded(command) | TraceEvent::ClientAsked(command) => self.on_command(command),
+            TraceEvent::Commanded(command) => self.on_command(command),
+            TraceEvent::ClientAsked(command) => {
+                // `retry` repeats the user's latest command, not one of the workload.
+                let last_proposed = self.last_proposed.take();
+                self.on_command(command);
+                self.last_proposed = last_proposed;
+            }
             TraceEvent::Started {
                 node,
                 term,
@@ -425,6 +433,12 @@ impl NarratorMemory {
         let line = StoryLineId(record.ordinal);
         match &record.what {
             TraceEvent::Commanded(command) => {
+                // If only a part of the rule was off, this command becomes the origin of the fault.
+                if let Command::Break(rule) = *command
+                    && self.keeps_rule(rule)
+                {
+                    self.end_fault_if_active(&FaultKind::RuleOff(rule), line);
+                }
                 let servers: Vec<NodeId> = self.nodes.keys().copied().collect();
                 Arc::make_mut(&mut self.faults).apply_command(command, line, &servers);
             }

@@ -17,7 +17,7 @@ use raft_consensus::Rule;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
 use super::faults::reach::{ReachableVoters, apply_rules_to_members};
-use super::faults::{FaultHistory, FaultKind};
+use super::faults::{FaultHistory, FaultKind, list_missing_addresses};
 use super::memory::NarratorMemory;
 use super::memory::traffic::{DeliveryProblem, DeliveryProblemMemory};
 use crate::playground::{ClusterView, MessageView, NodeView};
@@ -52,6 +52,18 @@ impl TraceFacts {
             contact_times,
             restart_times,
         }
+    }
+
+    /// Adds the addresses that servers lack, e.g. after `join via 3`. The trace shows such a gap only once
+    /// it has cost a message.
+    fn with_missing_addresses(mut self, cluster: &ClusterView) -> Self {
+        for (from, to) in list_missing_addresses(cluster) {
+            let kind = FaultKind::NoAddress(from, to);
+            if self.faults.find_active(&kind).is_none() {
+                Arc::make_mut(&mut self.faults).begin_fault(kind, None);
+            }
+        }
+        self
     }
 
     /// Infers the faults of a cluster that has no trace. A server that can't be observed counts as
@@ -96,8 +108,8 @@ pub struct ClusterOutlook<'a> {
     /// The state of the cluster.
     pub cluster: &'a ClusterView,
     recorded_facts: Option<&'a TraceFacts>,
-    /// Computed on first use, if there are no recorded facts.
-    inferred_facts: OnceCell<TraceFacts>,
+    /// The recorded facts together with those of the view. Computed on first use.
+    all_facts: OnceCell<TraceFacts>,
 }
 
 impl<'a> ClusterOutlook<'a> {
@@ -107,7 +119,7 @@ impl<'a> ClusterOutlook<'a> {
         Self {
             cluster,
             recorded_facts: trace_facts,
-            inferred_facts: OnceCell::new(),
+            all_facts: OnceCell::new(),
         }
     }
 
@@ -118,12 +130,10 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     fn trace_facts(&self) -> &TraceFacts {
-        match self.recorded_facts {
-            Some(facts) => facts,
-            None => self
-                .inferred_facts
-                .get_or_init(|| TraceFacts::infer_from_view(self.cluster)),
-        }
+        self.all_facts.get_or_init(|| match self.recorded_facts {
+            Some(facts) => facts.clone().with_missing_addresses(self.cluster),
+            None => TraceFacts::infer_from_view(self.cluster),
+        })
     }
 
     /// Returns the active faults, and the latest ones that have ended.
@@ -188,6 +198,16 @@ impl<'a> ClusterOutlook<'a> {
         let members = self.effective_configuration(node);
         self.faults()
             .has_majority(&members, |voter| self.faults().are_connected(node.id, voter))
+    }
+
+    /// True if these servers are enough for `node`, but only since a command has changed a rule. A server
+    /// counts again only when its next vote or copy arrives.
+    fn are_enough_after_rule_change(&self, node: &'a NodeView, servers: &BTreeSet<NodeId>) -> bool {
+        let faults = self.faults();
+        faults.list_counting_rule_changes().next().is_some()
+            && faults.has_majority(&self.effective_configuration(node), |voter| {
+                servers.contains(&voter)
+            })
     }
 
     /// True if a server would not enter this higher term, because the rule for that is off.

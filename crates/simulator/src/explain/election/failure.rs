@@ -105,9 +105,8 @@ impl ElectionAttempt {
         obstacles: &BTreeMap<NodeId, VoteObstacle>,
         memory: &NarratorMemory,
     ) -> bool {
-        let candidate_last = memory.node(self.candidate).last_position();
         let could_vote = |voter| match obstacles.get(&voter).map(|obstacle| obstacle.kind) {
-            Some(ElectionFailureKind::Split) => memory.node(voter).last_position() <= candidate_last,
+            Some(ElectionFailureKind::Split) => !self.exchanges[&voter].has_newer_log,
             kind => kind.is_none_or(|kind| kind > ElectionFailureKind::OldLog),
         };
         let compares_logs = memory.keeps_rule(Rule::UpToDateCheck) && memory.keeps_rule(Rule::LastTermFirst);
@@ -197,10 +196,14 @@ impl ElectionAttempt {
         let refusal_kind = match decision {
             Some(VoterDecision::Refused(refusal)) => classify_refusal(refusal),
             Some(VoterDecision::Ignored) => {
-                let origin = memory
+                // Once the rule is restored, it would be false to say that servers ignore terms.
+                let rule_off = memory
                     .faults
-                    .origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm));
-                return Some(VoteObstacle::new(ElectionFailureKind::IgnoredTerm, origin));
+                    .find_active(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm))?;
+                return Some(VoteObstacle::new(
+                    ElectionFailureKind::IgnoredTerm,
+                    rule_off.origin,
+                ));
             }
             Some(VoterDecision::Granted) | None => None,
         };
@@ -332,6 +335,14 @@ const fn classify_refusal(refusal: VoteRefusal) -> Option<ElectionFailureKind> {
         VoteRefusal::LogBehind { .. } => Some(ElectionFailureKind::OldLog),
         VoteRefusal::Quiet(Quiet::HeardLeader { .. } | Quiet::Leads) => Some(ElectionFailureKind::Ignored),
         VoteRefusal::Quiet(_) => None,
+    }
+}
+
+/// True if a message is a vote request, and its receiver has a newer log than the candidate.
+pub(super) fn is_receiver_log_newer(envelope: &Envelope, memory: &NarratorMemory) -> bool {
+    match envelope.message {
+        Message::RequestVote(request) => request.last < memory.node(envelope.to).last_position(),
+        _ => false,
     }
 }
 

@@ -12,6 +12,16 @@ use super::needed::VoterObstacle;
 use super::{FaultHistory, FaultKind};
 use crate::explain::cause::StoryLineId;
 
+/// The rules that decide which copies and votes count, and how many are enough.
+const COUNTING_RULES: [Rule; 6] = [
+    Rule::Majority,
+    Rule::JointNeedsBothMajorities,
+    Rule::LearnersDoNotCount,
+    Rule::ConfigurationAtAppend,
+    Rule::CommitOwnTermOnly,
+    Rule::LeaderCountsFlushedOnly,
+];
+
 /// The voters with which a server can exchange messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReachableVoters {
@@ -60,6 +70,17 @@ impl FaultHistory {
             Some(_) => Threshold::Half,
             None => Threshold::Majority,
         }
+    }
+
+    /// Returns the lines that have broken or restored a rule for counting copies and votes. A rule that
+    /// is off from the start has no line.
+    pub(crate) fn list_counting_rule_changes(&self) -> impl Iterator<Item = Option<StoryLineId>> {
+        let breaks = self.active.iter().map(|fault| (&fault.kind, fault.origin));
+        let repairs = self.ended.iter().map(|(fault, line)| (&fault.kind, Some(*line)));
+        breaks
+            .chain(repairs)
+            .filter(|(kind, _)| matches!(kind, FaultKind::RuleOff(rule) if COUNTING_RULES.contains(rule)))
+            .map(|(_, line)| line)
     }
 
     /// True if the voters that satisfy `is_counted` reach the [threshold](Self::threshold) in each voter

@@ -44,11 +44,18 @@ impl FaultHistory {
     }
 
     /// Returns the range from which a server draws its next election timeout.
-    pub(crate) fn election_timeout(&self, id: NodeId) -> Span {
+    fn election_timeout(&self, id: NodeId) -> Span {
         match self.find_timeout_setting(id).map(|fault| &fault.kind) {
             Some(FaultKind::ElectionTimeouts(_, timeouts)) => *timeouts,
             _ => Settings::default().election_timeout,
         }
+    }
+
+    /// True if the range for all servers is a single value. Single servers can have other ranges.
+    pub(crate) fn is_common_timeout_fixed(&self) -> bool {
+        self.active.iter().any(|fault| {
+            matches!(fault.kind, FaultKind::ElectionTimeouts(None, range) if range.min() == range.max())
+        })
     }
 
     /// Returns the line of the fault behind a timer that is known to be short.

@@ -33,6 +33,8 @@ pub enum NextCommitStatus {
     EarlierTerm(Option<LogIndex>),
     /// The server leads, and these voters have not confirmed it.
     Awaits(BTreeMap<NodeId, ReplicationStage>),
+    /// The server leads, and has enough copies since a rule has changed. It has not counted them again.
+    NotRecounted,
 }
 
 /// How far an entry has come on its way to a voter and back. A duration is the time left in that
@@ -139,6 +141,7 @@ impl<'a> ClusterOutlook<'a> {
         }
 
         match node.role {
+            RoleView::Leader { .. } if self.awaits_recount(node, index) => NextCommitStatus::NotRecounted,
             RoleView::Leader { .. } if self.can_commit_by_counting(node, index) => {
                 let stages = self
                     .awaited_acks(node, index)
@@ -165,6 +168,13 @@ impl<'a> ClusterOutlook<'a> {
             }
             _ => NextCommitStatus::NoLeader,
         }
+    }
+
+    /// True if a leader would commit an entry if it counted its copies again.
+    pub(super) fn awaits_recount(&self, leader: &'a NodeView, index: LogIndex) -> bool {
+        index > leader.commit
+            && self.can_commit_by_counting(leader, index)
+            && self.are_enough_after_rule_change(leader, &leader.find_acknowledging_servers(index))
     }
 
     /// True if a leader commits this entry as soon as a majority has it (§5.4.2).

@@ -8,18 +8,18 @@ mod race;
 use std::collections::BTreeMap;
 
 use raft_consensus::Rule;
-use raft_consensus::types::{NodeId, Term};
+use raft_consensus::types::{Configuration, NodeId, Term};
 
 use self::race::VoteForecaster;
 use super::ClusterOutlook;
-use crate::playground::NodeView;
+use crate::playground::{NodeView, RoleView};
 
 /// The prospects of a server in one term.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ElectionForecast {
     /// The term that the server would lead.
     pub term: Term,
-    /// The reason why it would not even ask for votes.
+    /// The reason why it can't win, whatever the voters would say.
     pub obstacle: Option<CampaignObstacle>,
     /// The state of each voter's vote.
     pub prospects: BTreeMap<NodeId, VoteProspect>,
@@ -27,7 +27,7 @@ pub struct ElectionForecast {
     pub chance: Feasibility,
 }
 
-/// The reason why a server asks for no votes.
+/// The reason why a server can't win, whatever the voters would say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CampaignObstacle {
     /// It is down or frozen.
@@ -38,6 +38,8 @@ pub enum CampaignObstacle {
     Waits,
     /// Its timer expires before its own vote is on disk.
     Unsaved,
+    /// It has enough votes since a rule has changed, but gets no further answer that it would count.
+    NotRecounted,
 }
 
 /// The answer to whether something can happen, from best to worst.
@@ -91,53 +93,97 @@ pub enum VoteProspect {
     Unreached,
 }
 
+/// The state of each voter's vote, and the chance that the candidate counts it.
+type VoteForecasts = BTreeMap<NodeId, (VoteProspect, Feasibility)>;
+
 impl<'a> ClusterOutlook<'a> {
     /// Predicts a candidate's election. For another server, predicts the one after a timeout now.
     pub fn forecast_election(&self, candidate: &'a NodeView) -> ElectionForecast {
         let forecaster = VoteForecaster::new(self, candidate);
         let members = self.effective_configuration(candidate);
 
-        let mut prospects = BTreeMap::new();
-        let mut vote_chances = BTreeMap::new();
-        for voter in self.cluster.nodes.iter().filter(|node| members.is_voter(node.id)) {
-            let (prospect, chance) = forecaster.forecast_vote(voter);
-            prospects.insert(voter.id, prospect);
-            vote_chances.insert(voter.id, chance);
-        }
+        let voters = self.cluster.nodes.iter().filter(|node| members.is_voter(node.id));
+        let votes: VoteForecasts = voters
+            .map(|voter| (voter.id, forecaster.forecast_vote(voter)))
+            .collect();
 
-        // Find the best chance that a majority of the votes has. Better chances sort first.
-        let is_reached_by_majority = |chance: &Feasibility| {
-            self.faults().has_majority(&members, |voter| {
-                vote_chances
-                    .get(&voter)
-                    .is_some_and(|vote_chance| vote_chance <= chance)
-            })
+        let (majority_chance, count_obstacle) = match &candidate.role {
+            RoleView::Candidate { granted, .. } if self.are_enough_after_rule_change(candidate, granted) => {
+                let missing_votes = votes.iter().filter(|(voter, _)| !granted.contains(voter));
+                let best_chance = missing_votes.map(|(_, (_, chance))| *chance).min();
+                let chance = forecaster.forecast_recount(best_chance.unwrap_or(Feasibility::No));
+                (
+                    chance,
+                    (chance == Feasibility::No).then_some(CampaignObstacle::NotRecounted),
+                )
+            }
+            _ => (self.forecast_majority(&forecaster, &members, &votes), None),
         };
-        let majority_chance = vote_chances
-            .values()
-            .copied()
-            .filter(is_reached_by_majority)
-            .min();
 
         // The candidate's vote for itself shows whether it can start at all.
-        let own_vote_obstacle = match prospects.get(&candidate.id) {
-            Some(VoteProspect::Loyal) => Some(CampaignObstacle::Waits),
-            Some(VoteProspect::Late) => Some(CampaignObstacle::Unsaved),
+        let own_vote_obstacle = match votes.get(&candidate.id) {
+            Some((VoteProspect::Loyal, _)) => Some(CampaignObstacle::Waits),
+            Some((VoteProspect::Late, _)) => Some(CampaignObstacle::Unsaved),
             _ => None,
         };
-        let obstacle = self.find_campaign_obstacle(candidate).or(own_vote_obstacle);
+        let obstacle = self
+            .find_campaign_obstacle(candidate)
+            .or(own_vote_obstacle)
+            .or(count_obstacle);
 
         // It needs both a start and a majority, so the worse of the two chances counts.
-        let chance = match majority_chance {
-            Some(chance) if obstacle.is_none() => chance.max(forecaster.forecast_election_start()),
-            _ => Feasibility::No,
+        let chance = match obstacle {
+            None => majority_chance.max(forecaster.forecast_election_start()),
+            Some(_) => Feasibility::No,
         };
         ElectionForecast {
             term: forecaster.term,
             obstacle,
-            prospects,
+            prospects: votes
+                .into_iter()
+                .map(|(voter, (prospect, _))| (voter, prospect))
+                .collect(),
             chance,
         }
+    }
+
+    /// Returns the best chance that a majority of the votes has.
+    fn forecast_majority(
+        &self,
+        forecaster: &VoteForecaster<'_>,
+        members: &Configuration,
+        votes: &VoteForecasts,
+    ) -> Feasibility {
+        let has_majority = |counts: &dyn Fn(NodeId, VoteProspect, Feasibility) -> bool| {
+            self.faults().has_majority(members, |voter| {
+                let vote = votes.get(&voter);
+                vote.is_some_and(|(prospect, chance)| counts(voter, *prospect, *chance))
+            })
+        };
+
+        // Better chances sort first.
+        let chances = votes.values().map(|(_, chance)| *chance);
+        let best_chance = chances
+            .filter(|needed| has_majority(&|_, _, chance| chance <= *needed))
+            .min()
+            .unwrap_or(Feasibility::No);
+        if best_chance != Feasibility::No || !forecaster.is_only_pre_vote_sticky() {
+            return best_chance;
+        }
+
+        // The two rounds can have different majorities. A pre-vote waits for no disk, and a voter that
+        // refuses it for its leader's sake still votes in the election.
+        let can_win_pre_vote = has_majority(&|voter, prospect, chance| {
+            chance != Feasibility::No
+                || prospect == VoteProspect::Late
+                || forecaster.is_pre_vote_travelling(voter)
+        });
+        let can_win_election =
+            has_majority(&|_, prospect, chance| chance != Feasibility::No || prospect == VoteProspect::Loyal);
+        if can_win_pre_vote && can_win_election {
+            return Feasibility::Depends(UncertaintyFactor::Timing);
+        }
+        Feasibility::No
     }
 
     /// Returns an obstacle if a server can't campaign, because it does not run or is not a voter.

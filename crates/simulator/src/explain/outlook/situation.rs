@@ -152,9 +152,14 @@ impl<'a> ClusterOutlook<'a> {
 
     /// True if the only leader can't go on, because too many voters are in a later term.
     fn is_leader_outdated(&self, leader: &'a NodeView) -> bool {
-        // An entry of a later term shows that another server has won, even if that server is down.
+        // An entry of a later term shows that another server has won, even if that server is down. After a
+        // broken rule or a lost disk, the leader can still have enough followers.
         if self.cluster.current_leader().is_none() {
-            return true;
+            let followers = self.find_voters_confirming_leader(leader);
+            let members = self.effective_configuration(leader);
+            return !self
+                .faults()
+                .has_majority(&members, |voter| followers.contains(&voter));
         }
 
         let accepts_term = |voter| {

@@ -47,6 +47,8 @@ pub enum WaitReasonKind {
     HeldUp(NodeId, ReplicationDelayReason),
     /// This server has forwarded it, and that message or its answer was lost or is held.
     NotForwarded(NodeId),
+    /// This leader has enough copies since a rule has changed, but has not counted them again.
+    NotRecounted(NodeId),
     /// All that it needs is under way.
     OnTheWay,
 }
@@ -237,6 +239,14 @@ impl<'a> ClusterOutlook<'a> {
     ) -> Option<WaitReason> {
         if leader.condition == Condition::Frozen {
             return Some(WaitReason::from_frozen_server(leader.id, self.faults()));
+        }
+
+        if self.awaits_recount(leader, index) {
+            let rule_change = self.faults().list_counting_rule_changes().max().flatten();
+            return Some(WaitReason::new(
+                WaitReasonKind::NotRecounted(leader.id),
+                rule_change,
+            ));
         }
 
         // Find where each missing acknowledgement is, and what delays it.

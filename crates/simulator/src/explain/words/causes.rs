@@ -198,6 +198,12 @@ impl WaitReasonKind {
                 "{} has forwarded it, but that or the answer has not arrived",
                 name(server)
             ),
+            Self::NotRecounted(leader) => {
+                format!(
+                    "{} counts its copies again only when a new one arrives",
+                    name(leader)
+                )
+            }
             Self::OnTheWay => "its messages are still on their way".to_owned(),
         }
     }

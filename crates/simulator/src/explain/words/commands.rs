@@ -65,7 +65,7 @@ pub(crate) fn describe_command(
         Command::Thaw(node) => describe_freeze_or_thaw(name(node), "thaw", "it resumes where it stopped"),
         Command::FireTimer(node) => describe_forced_timeout(name(node)),
         Command::TieTimers(servers) => describe_simultaneous_timeouts(names, servers),
-        Command::SpreadTimers => describe_spread_timers(),
+        Command::SpreadTimers => describe_spread_timers(memory),
         Command::Disk { node, settings } => describe_disk_settings(optional_name(node), settings),
         Command::DiskFault { node, fault } => describe_disk_fault(name(node), *fault),
         Command::Drift { node, ppm } => describe_clock_drift(name(node), *ppm),
@@ -700,7 +700,17 @@ fn describe_simultaneous_timeouts(names: &ServerNames, servers: &[NodeId]) -> Li
 }
 
 /// Returns the line `you spread the timers`.
-fn describe_spread_timers() -> LineDraft {
+fn describe_spread_timers(memory: &NarratorMemory) -> LineDraft {
+    // The timers are spread over the common range of timeouts.
+    if memory.faults.is_common_timeout_fixed() {
+        return new_cluster_action_line("you spread the timers".to_owned())
+            .with_long_form("you spread the timers, but the timeout is fixed, so all are equal".to_owned())
+            .with_reason(
+                "Raft needs a range of timeouts, so that one server times out first",
+                "§5.2",
+            );
+    }
+
     new_cluster_action_line("you spread the timers".to_owned())
         .with_long_form("you spread the timers: one expires well before the others".to_owned())
         .with_reason(

@@ -117,6 +117,10 @@ pub(super) fn answer_commit_status_question(
                  It waits for {awaited_entry}"
             ))
         }
+        NextCommitStatus::NotRecounted => ask_why_not_committed(format!(
+            "it has enough copies since a rule has changed, but {name} counts them again only when a new \
+             one arrives"
+        )),
         NextCommitStatus::Awaits(_) if cluster.is_committed(node, index) => {
             ask_if_committed(format!("yes, by another leader, but {name} does not know that"))
         }
@@ -268,6 +272,9 @@ const fn describe_campaign_obstacle(obstacle: CampaignObstacle) -> &'static str 
         CampaignObstacle::NoVoter => "no: it is not a voter in its configuration (§6)",
         CampaignObstacle::Waits => "no: it waits after a heartbeat or a restart (thesis §4.2.3)",
         CampaignObstacle::Unsaved => "no: it times out before its disk has saved its own vote",
+        CampaignObstacle::NotRecounted => {
+            "no: it has enough votes since a rule has changed, but no further answer makes it count again"
+        }
     }
 }
 

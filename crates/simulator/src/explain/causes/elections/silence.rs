@@ -34,10 +34,11 @@ impl ElectionTriggers {
             return Some(Silence::new(reason, server.removal));
         }
         if is_newest_leader && let Some(leadership_end) = server.leadership_end {
-            return Some(Silence::new(
-                MissedHeartbeatReason::WasLeader,
-                leadership_end.line,
-            ));
+            let reason = match leadership_end.reason {
+                MissedHeartbeatReason::LostDisk(_) => leadership_end.reason,
+                _ => MissedHeartbeatReason::WasLeader,
+            };
+            return Some(Silence::new(reason, leadership_end.line));
         }
 
         // A follower can have missed the election of the newest leader, so the leader that it

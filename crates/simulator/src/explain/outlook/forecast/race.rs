@@ -4,7 +4,9 @@
 use std::time::Duration;
 
 use raft_consensus::Rule;
-use raft_consensus::types::{ElectionOrigin, Message, RequestVoteResponse, Term, VirtualTime};
+use raft_consensus::types::{
+    ElectionOrigin, Message, NodeId, Payload, RequestVoteResponse, Term, VirtualTime,
+};
 
 use super::{ClusterOutlook, Feasibility, UncertaintyFactor, VoteProspect};
 use crate::explain::memory::is_sent_by_leader;
@@ -104,6 +106,39 @@ impl<'a> VoteForecaster<'a> {
         Feasibility::Yes
     }
 
+    /// Returns the chance that any further answer reaches the candidate, given the best chance of a vote.
+    pub(super) fn forecast_recount(&self, vote_chance: Feasibility) -> Feasibility {
+        // A refusal would do as well, and can come from any exchange that is still under way.
+        let cluster = self.outlook.cluster;
+        let is_part_of_exchange = |view: &MessageView| match view.envelope.message {
+            Message::RequestVote(_) => view.envelope.from == self.candidate.id,
+            Message::RequestVoteResponse(_) => view.envelope.to == self.candidate.id,
+            _ => false,
+        };
+        let is_any_server_saving = cluster.nodes.iter().any(|node| !node.writes.is_empty());
+        if is_any_server_saving || cluster.messages.iter().any(is_part_of_exchange) {
+            return vote_chance.min(DEPENDS_ON_TIMING);
+        }
+        vote_chance
+    }
+
+    /// True if leader stickiness holds up only the pre-vote, and not the election after it.
+    pub(super) fn is_only_pre_vote_sticky(&self) -> bool {
+        self.needs_pre_vote && !self.outlook.cluster.settings.protections.check_quorum
+    }
+
+    /// True if a voter's pre-vote from an earlier round is on its way. The next round would count it.
+    pub(super) fn is_pre_vote_travelling(&self, voter: NodeId) -> bool {
+        let requests = self.outlook.messages_on_link(self.candidate.id, voter);
+        let answers = self.outlook.messages_on_link(voter, self.candidate.id);
+        requests.chain(answers).any(|view| {
+            matches!(
+                view.envelope.message,
+                Message::RequestPreVote(_) | Message::RequestPreVoteResponse(_)
+            )
+        })
+    }
+
     /// Returns the state of one vote, and the chance that the candidate counts it before it times
     /// out.
     pub(super) fn forecast_vote(&self, voter: &NodeView) -> (VoteProspect, Feasibility) {
@@ -115,18 +150,24 @@ impl<'a> VoteForecaster<'a> {
 
         let (prospect, arrival) = match self.estimate_vote_arrival(voter) {
             Ok(estimate) => estimate,
+            // A voter enters the term by its own timeout. If it votes twice, its vote is still free.
+            Err(VoteProspect::IgnoresTerm) if !self.outlook.is_rule_on(Rule::OneVotePerTerm) => {
+                return (VoteProspect::IgnoresTerm, DEPENDS_ON_TIMING);
+            }
             Err(prospect) => return (prospect, Feasibility::No),
         };
 
-        // A vote can't be too late if servers vote twice: a second vote restarts the candidate's
-        // timer.
+        // Without one of these rules, a rival's request restarts the candidate's timer.
+        let is_timer_final =
+            self.outlook.is_rule_on(Rule::OneVotePerTerm) && self.outlook.is_rule_on(Rule::RefusalKeepsTimer);
         let (likely_timeout, latest_timeout) = self.estimate_candidate_timeout();
-        if arrival.earliest > latest_timeout && self.outlook.is_rule_on(Rule::OneVotePerTerm) {
+        if arrival.earliest > latest_timeout && is_timer_final {
             return (VoteProspect::Late, Feasibility::No);
         }
 
         let is_close_race = arrival.latest >= likely_timeout
-            || self.can_rival_arrive_first(self.candidate, self.term.next(), arrival);
+            || self.can_rival_arrive_first(self.candidate, self.term.next(), arrival)
+            || self.can_act_on_old_term();
         let arrival = arrival.mark_uncertain_if(is_close_race, UncertaintyFactor::Timing);
         (prospect, arrival.chance)
     }
@@ -308,8 +349,9 @@ impl<'a> VoteForecaster<'a> {
         to: &NodeView,
         is_match: impl Fn(&Message) -> bool,
     ) -> Option<StepEstimate> {
+        let counts_old_terms = !self.outlook.is_rule_on(Rule::RefuseOldTerms);
         let is_travelling_match = |view: &&MessageView| {
-            view.envelope.term == self.term
+            (view.envelope.term == self.term || (counts_old_terms && view.envelope.term < self.term))
                 && view.whereabouts == Whereabouts::OnTheWire
                 && is_match(&view.envelope.message)
         };
@@ -356,10 +398,14 @@ impl<'a> VoteForecaster<'a> {
 
     /// Returns when a server may act on the vote that it is saving now.
     fn estimate_running_write(&self, node: &NodeView) -> StepEstimate {
-        // A server writes nothing after its vote in the same term, so the vote is its last write.
+        // After its vote, a server writes only snapshots in the same term. So without a snapshot, the vote
+        // is its last write.
         let time_left = self.outlook.time_until_disk_idle(node).unwrap_or_default();
-        let waits_for_disk = self.outlook.is_rule_on(Rule::PersistVoteBeforeAnswering);
-        let earliest = if waits_for_disk { time_left } else { Duration::ZERO };
+        let earliest = match node.writes.first() {
+            _ if !self.outlook.is_rule_on(Rule::PersistVoteBeforeAnswering) => Duration::ZERO,
+            Some((_, done_at)) if node.snapshot.is_some() => self.outlook.time_until(*done_at),
+            _ => time_left,
+        };
 
         StepEstimate::certain_between(earliest, time_left)
             .mark_uncertain_if(node.disk.syncs_fail, UncertaintyFactor::Disk)
@@ -459,15 +505,41 @@ impl<'a> VoteForecaster<'a> {
                 .any(|message| is_sent_by_leader(&message.envelope))
     }
 
+    /// True if the candidate can obey an old leader or count an old answer, because that rule is off.
+    fn can_act_on_old_term(&self) -> bool {
+        if self.outlook.is_rule_on(Rule::RefuseOldTerms) {
+            return false;
+        }
+
+        let cluster = self.outlook.cluster;
+        let id = self.candidate.id;
+        let is_old_exchange = |view: &MessageView| {
+            view.envelope.term < self.term && (view.envelope.from == id || view.envelope.to == id)
+        };
+        let reaches_candidate = |leader: &&NodeView| self.outlook.faults().can_deliver(leader.id, id);
+        cluster.messages.iter().any(is_old_exchange) || cluster.leaders().iter().any(reaches_candidate)
+    }
+
+    /// True if a leader can append an entry without a command.
+    fn can_append_by_itself(&self, leader: &NodeView) -> bool {
+        let settings = &self.outlook.cluster.settings;
+        let members = leader.log.configuration();
+        let changes_members = members.is_joint() || (settings.auto_promote && !members.learners.is_empty());
+
+        // While a session is open, the leader appends time stamps.
+        let mut unapplied_entries = leader.log.iter().filter(|(index, _)| *index > leader.applied);
+        let has_session = !leader.sessions.is_empty()
+            || unapplied_entries.any(|(_, entry)| matches!(entry.payload, Payload::OpenSession { .. }));
+
+        settings.load.is_some() || changes_members || has_session
+    }
+
     /// True if a voter can get an entry that the candidate lacks.
     fn can_get_newer_log(&self, voter: &NodeView) -> bool {
         let candidate_last = self.candidate.log.last_position();
-        let has_client_load = self.outlook.cluster.settings.load.is_some();
 
         let can_send_newer_entry = |leader: &NodeView| {
-            // A leader in a joint configuration appends the final configuration by itself.
-            let will_append = has_client_load || leader.log.configuration().is_joint();
-            will_append || leader.log.last_position() > candidate_last
+            self.can_append_by_itself(leader) || leader.log.last_position() > candidate_last
         };
         let can_bring_newer_entry = |view: &MessageView| match &view.envelope.message {
             Message::AppendEntries(request) => request
@@ -524,9 +596,13 @@ impl<'a> VoteForecaster<'a> {
             RoleView::Candidate { .. } => other.term.next() >= self.term,
             RoleView::PreCandidate { .. } => other.term.next() >= term,
             RoleView::Follower { .. } => {
-                let times_out = other
-                    .timer
-                    .is_some_and(|timer| self.outlook.time_until(timer.deadline) <= horizon);
+                // The next heartbeat restarts the timer, which can be shorter after a command.
+                let next_timeout = other
+                    .clock
+                    .lasting(self.outlook.cluster.election_timeout(other.id).max());
+                let times_out = other.timer.is_some_and(|timer| {
+                    self.outlook.time_until(timer.deadline).min(next_timeout) <= horizon
+                });
                 let outlasts_heartbeat = horizon > self.outlook.cluster.settings.heartbeat;
                 times_out && (other.term.next() >= term || outlasts_heartbeat)
             }
