@@ -3,6 +3,7 @@
 mod common {
     pub mod choices;
     pub mod cluster;
+    pub mod every_command;
     pub mod lab;
     pub mod random;
     #[expect(dead_code, reason = "the tests of the algorithm use the rest")]

@@ -1,8 +1,10 @@
 //! Judges "Can it win an election now?"
 
+use std::collections::BTreeSet;
+
 use raft_consensus::types::{Message, NodeId, RequestVoteResponse, Term};
 use raft_consensus::{Event, Rule, Verdict};
-use raft_simulator::explain::{CampaignObstacle, Feasibility, UncertaintyFactor, VoteProspect};
+use raft_simulator::explain::{CampaignObstacle, Feasibility, StoryLineId, UncertaintyFactor, VoteProspect};
 use raft_simulator::playground::{Command, NodeView, Record, RoleView, Timer, TraceEvent};
 
 use super::Court;
@@ -33,7 +35,44 @@ fn attempt(frame: &Frame<'_>, candidate: &NodeView, term: Term, draw: u64) -> Ve
     })
 }
 
+/// Judges which servers are said to have timeouts that can't break a tie.
+fn judge_similar_timeouts(frame: &Frame<'_>, court: &mut Court) {
+    let servers = || frame.seen.nodes.iter();
+    let timeouts = |id| frame.seen.election_timeout(id);
+    let claim = frame
+        .outlook
+        .faults()
+        .find_similar_timeouts(servers().map(|node| node.id));
+
+    let is_true = if let Some(similar) = &claim {
+        let is_in_range = |id: &NodeId| {
+            similar.range.min() <= timeouts(*id).min() && timeouts(*id).max() <= similar.range.max()
+        };
+        let sets_timeouts = |line: &StoryLineId| {
+            matches!(
+                frame.run.command(*line),
+                Some(Command::ElectionTimeout { .. } | Command::ServerTimeout { .. })
+            )
+        };
+        similar.servers.len() >= 2
+            && similar.servers.iter().all(is_in_range)
+            && !similar.origins.is_empty()
+            && similar.origins.iter().all(sets_timeouts)
+    } else {
+        let ranges = servers()
+            .filter(|node| node.clock.drift_ppm == 0)
+            .map(|node| timeouts(node.id));
+        let mut fixed_timeouts = BTreeSet::new();
+        ranges
+            .filter(|range| range.min() == range.max())
+            .all(|range| fixed_timeouts.insert(range.min()))
+    };
+    court.judge("similar timeouts", claim, (), is_true);
+}
+
 pub fn judge(frame: &Frame<'_>, court: &mut Court) {
+    judge_similar_timeouts(frame, court);
+
     for node in frame
         .seen
         .nodes
@@ -56,7 +95,15 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
                     !wins(&records) && holds(frame, (node, claim.term), node.id, VoteProspect::Late, &records)
                 }
                 CampaignObstacle::NotRunning => !node.is_up(),
-                CampaignObstacle::NoVoter => !wins(&play(0)) && !node.log.configuration().is_voter(node.id),
+                CampaignObstacle::NoVoter => {
+                    !wins(&play(0)) && !frame.configuration_of(node).is_voter(node.id)
+                }
+                CampaignObstacle::NotRecounted => {
+                    let has_enough =
+                        |granted: &BTreeSet<NodeId>| frame.is_quorum(node, |id| granted.contains(&id));
+                    !wins(&play(0))
+                        && matches!(&node.role, RoleView::Candidate { granted, .. } if has_enough(granted))
+                }
             };
             court.judge("bar", obstacle, node.id, is_true);
             continue;
@@ -106,8 +153,13 @@ fn holds(
         Event::OwnVoteCounted { .. } => id == candidate.id,
         _ => false,
     });
-    let is_newer = voter.log.last_position() > candidate.log.last_position()
-        && settings.rules.keeps(Rule::UpToDateCheck);
+    let (voter_last, candidate_last) = (voter.log.last_position(), candidate.log.last_position());
+    let is_ahead = if settings.rules.keeps(Rule::LastTermFirst) {
+        voter_last > candidate_last
+    } else {
+        voter_last.index > candidate_last.index
+    };
+    let is_newer = is_ahead && settings.rules.keeps(Rule::UpToDateCheck);
 
     match prospect {
         VoteProspect::Counted => {
@@ -115,7 +167,8 @@ fn holds(
         }
         VoteProspect::Saving => voter.term >= term && !voter.writes.is_empty(),
         VoteProspect::Travelling => frame.seen.messages.iter().map(|own| &own.envelope).any(|own| {
-            (own.from, own.to, own.term) == (id, candidate.id, term)
+            (own.from, own.to) == (id, candidate.id)
+                && (own.term == term || !settings.rules.keeps(Rule::RefuseOldTerms))
                 && own.message == Message::RequestVoteResponse(RequestVoteResponse::Granted)
         }),
         VoteProspect::Willing => voter.term <= term && !is_newer && frame.delivers(id, candidate.id),

@@ -5,25 +5,23 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId, VirtualTime};
-use raft_consensus::{Event, ReadWay, Rule};
+use raft_consensus::{Event, Rule, RuleSet};
 use raft_server::machine::{Inspect as _, KeyValue};
 use raft_simulator::explain::story::{RequestStatus, StoryHistory, TrackedRequest};
 use raft_simulator::explain::{ClusterOutlook, StoryLineId};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    ClusterView, Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record,
-    ServerNames, Settings, Span, Switch, TraceEvent, World, WorldImage, WorldOptions,
+    Choice, ClusterView, Command, HostKind, LinkSettings, Loss, Narrator, NodeView, Record, ServerNames,
+    Settings, TraceEvent, World, WorldImage, WorldOptions,
 };
 
-const RULES: [Rule; 7] = [
-    Rule::StepDownOnHigherTerm,
-    Rule::StepDownOnHigherTerm,
-    Rule::OneVotePerTerm,
-    Rule::UpToDateCheck,
-    Rule::CommitOwnTermOnly,
-    Rule::PersistVoteBeforeAnswering,
-    Rule::PersistEntriesBeforeAcknowledging,
-];
+use crate::common::every_command::random_command;
+
+/// A copy in manual mode ends after this number of heartbeats, because its time stands still.
+const MANUAL_HEARTBEATS: u32 = 6;
+
+/// The rule that is off in a twin. It is harmless until a client opens a session.
+pub const TWIN_RULE: Rule = Rule::SessionsInSnapshot;
 
 pub const fn ms(count: u64) -> Duration {
     Duration::from_millis(count)
@@ -34,10 +32,11 @@ pub struct Run {
     pub narrator: Narrator,
     pub story: StoryHistory,
     pub trace: Vec<Record>,
+    pub initial_rules: RuleSet,
     /// The links that work, each time with the position in the trace from which that holds.
     links: Vec<(usize, BTreeSet<(NodeId, NodeId)>)>,
     random: Random,
-    /// True if each link also loses one of a million messages, and a rule for sessions is off.
+    /// True if each link also loses one of a million messages, and [`TWIN_RULE`] is off.
     is_twin: bool,
 }
 
@@ -50,7 +49,30 @@ impl Run {
         settings.protections.check_quorum = random.one_in(6);
         settings.reroute = random.one_in(3);
 
-        let nodes = random.one_of(&[3, 3, 4, 5, 5]);
+        // No command can break a part of a rule.
+        if random.one_in(6) {
+            let parts: Vec<Rule> = Rule::ALL
+                .iter()
+                .copied()
+                .filter(|rule| rule.part_of().is_some())
+                .collect();
+            settings.rules = settings.rules.without(random.one_of(&parts));
+        }
+
+        let nodes = random.one_of(&[2, 3, 3, 3, 4, 4, 5, 5]);
+        Self::start(nodes, seed, settings, random, is_twin)
+    }
+
+    /// Starts a run for commands that a test chooses. It has a leader, which has committed its no-op.
+    pub fn with_leader(nodes: u64, settings: Settings) -> (Self, NodeId) {
+        let mut run = Self::start(nodes, 42, settings, Random::new(42, 0), false);
+        run.wait(1000);
+        let leader = run.world.leader().unwrap();
+        (run, leader)
+    }
+
+    fn start(nodes: u64, seed: u64, settings: Settings, random: Random, is_twin: bool) -> Self {
+        let initial_rules = settings.rules;
         let world = World::new(WorldOptions {
             nodes,
             seed,
@@ -65,6 +87,7 @@ impl Run {
             narrator,
             story: StoryHistory::default(),
             trace: Vec::new(),
+            initial_rules,
             links: Vec::new(),
             random,
             is_twin,
@@ -76,11 +99,10 @@ impl Run {
             to: None,
             settings: LinkSettings::default(),
         });
-        let rule = Rule::SessionsInSnapshot;
         run.give(if is_twin {
-            Command::Break(rule)
+            Command::Break(TWIN_RULE)
         } else {
-            Command::Keep(rule)
+            Command::Keep(TWIN_RULE)
         });
         run
     }
@@ -139,26 +161,34 @@ impl Run {
         &self.links.iter().rfind(|(from, _)| *from <= position).unwrap().1
     }
 
-    /// Gives a few commands, often also a write, and lets some time pass.
-    pub fn advance(&mut self) {
-        for _ in 0..self.random.below(3) {
+    /// Gives a few commands, often also a write, and lets some time pass. The twin gets the same.
+    pub fn advance(&mut self, twin: &mut Self) {
+        for _ in 0..self.random.below(4) {
             let command = random_command(&mut self.random, &self.world.snapshot());
+            twin.give(command.clone());
             self.give(command);
         }
         if self.random.one_in(2) {
-            self.give(Command::Propose {
+            let write = Command::Propose {
                 to: None,
-                command: format!("k{}=1", self.world.happened()),
-            });
+                command: format!("x={}", self.random.below(1_000_000)),
+            };
+            twin.give(write.clone());
+            self.give(write);
         }
 
         let span = self.random.one_of(&[(1, 30), (30, 300), (300, 900)]);
         let millis = self.random.between(span);
+        twin.wait(millis);
         self.wait(millis);
     }
 
-    /// True if the twin's extra loss has hit a message.
+    /// True if the twin's extra loss has hit a message, or if its rule can matter.
     pub fn is_harmed(&self) -> bool {
+        if self.can_twin_rule_matter() {
+            return true;
+        }
+
         let is_lossy = |record: &&Record| match &record.what {
             TraceEvent::Commanded(Command::Link { settings, .. }) => settings.loss_ppm > 1,
             _ => false,
@@ -173,6 +203,16 @@ impl Run {
                 }
             )
         })
+    }
+
+    /// True if the run has had a broken rule or a lost disk. Then even a committed write can be lost.
+    pub fn has_broken_assumption(&self) -> bool {
+        self.initial_rules.broken().next().is_some()
+            || self.has_given(|command| matches!(command, Command::Break(_) | Command::ReplaceDisk { .. }))
+    }
+
+    pub fn can_twin_rule_matter(&self) -> bool {
+        self.has_given(|command| matches!(command, Command::OpenSession { .. }))
     }
 
     /// Returns the latest state of each request.
@@ -235,116 +275,6 @@ impl Run {
     }
 }
 
-#[expect(clippy::too_many_lines, reason = "one arm for each command")]
-fn random_command(random: &mut Random, seen: &ClusterView) -> Command {
-    let ids: Vec<NodeId> = seen.nodes.iter().map(|node| node.id).collect();
-    let (any, other) = (random.one_of(&ids), random.one_of(&ids));
-    let one = random.one_of(&[any, seen.leaders().first().map_or(any, |leader| leader.id)]);
-    let stopped = seen
-        .nodes
-        .iter()
-        .find(|node| !node.is_up())
-        .map_or(one, |node| node.id);
-    let (from, to) = random.one_of(&[
-        (None, None),
-        (None, None),
-        (Some(one), None),
-        (None, Some(one)),
-        (Some(one), Some(other)),
-    ]);
-    let link = |settings| Command::Link { from, to, settings };
-    let (usual, slow) = (seen.settings.link, random.one_of(&[20, 60, 120, 200, 400, 900]));
-    let latency = Span::of_millis(random.one_of(&[slow, slow / 2]), slow);
-    let message = random.any_of(&seen.messages.iter().map(|own| own.id).collect::<Vec<_>>());
-
-    match random.below(38) {
-        0 | 1 => Command::Crash(one),
-        2 => Command::CutPower(one),
-        3 | 4 => Command::Restart(stopped),
-        5 => Command::Freeze(one),
-        6 => Command::Thaw(stopped),
-        7 | 8 => {
-            let (small, large) = ids.iter().partition(|id| [one, any].contains(id));
-            Command::Partition(vec![small, large])
-        }
-        9 => Command::CutOneWay { from: one, to: other },
-        10 => Command::CutOnly(
-            random
-                .some_of(&ids)
-                .into_iter()
-                .map(|id| (id, one))
-                .filter(|(id, _)| *id != one)
-                .collect(),
-        ),
-        11..=13 => link(LinkSettings {
-            loss_ppm: 10_000 * random.one_of(&[1, 30, 60, 100]),
-            ..usual
-        }),
-        14 | 15 => link(LinkSettings { latency, ..usual }),
-        16 => link(LinkSettings {
-            duplication_ppm: 200_000,
-            straggling_ppm: random.one_of(&[0, 300_000]),
-            ..usual
-        }),
-        17 => link(LinkSettings::default()),
-        18 | 19 => Command::Disk {
-            node: from.or(to),
-            settings: DiskSettings { latency },
-        },
-        20 => Command::Disk {
-            node: None,
-            settings: DiskSettings::default(),
-        },
-        21 => Command::DiskFault {
-            node: one,
-            fault: random.one_of(&[DiskFault::SyncsFail, DiskFault::Full(80), DiskFault::Mended]),
-        },
-        22 => Command::Transfer(other),
-        23 => Command::Remove(one),
-        24 => {
-            if random.one_in(2) {
-                Command::Join
-            } else {
-                Command::Demote(other)
-            }
-        }
-        25 => Command::ForceReconfigure {
-            voters: random.some_of(&ids),
-            learners: Vec::new(),
-        },
-        26 => Command::Break(random.one_of(&RULES)),
-        27 => Command::TieTimers(random.some_of(&ids)),
-        28 => {
-            let (min_ms, max_ms) = random.one_of(&[(15, 25), (40, 80), (200, 200), (150, 300), (600, 900)]);
-            Command::ElectionTimeout { min_ms, max_ms }
-        }
-        29 if random.one_in(2) => Command::Heartbeat { every_ms: 400 },
-        29 => Command::Drift {
-            node: one,
-            ppm: random.one_of(&[-500_000, 900_000]),
-        },
-        30 => message.map_or(Command::Heal, Command::Hold),
-        31 => message.map_or(Command::Heal, Command::Drop),
-        32 => Command::Propose {
-            to: Some(any),
-            command: format!("f{}=1", random.below(1_000_000)),
-        },
-        33 => Command::Read {
-            at: Some(one),
-            query: "x".to_owned(),
-            way: ReadWay::Index,
-        },
-        34 => Command::Compact {
-            entries: Some(2),
-            bytes: None,
-            keep: 0,
-        },
-        35 if random.one_in(2) => Command::LoseRoute { at: one, of: other },
-        35 => Command::CheckQuorum(Switch::On),
-        _ => Command::Heal,
-    }
-}
-
 /// One moment: the claims about it, and the truth.
 pub struct Frame<'a> {
     pub run: &'a Run,
@@ -386,6 +316,7 @@ impl<'a> Frame<'a> {
         }
 
         let (mut records, end) = (Vec::new(), self.seen.now.after(ms(millis)));
+        let mut heartbeats_left = MANUAL_HEARTBEATS;
         loop {
             for record in world.drain_records() {
                 let is_over = is_last(&record);
@@ -395,7 +326,12 @@ impl<'a> Frame<'a> {
                 }
             }
             world.go_on();
-            if world.next_event_at().is_none_or(|at| at > end) || !world.step() {
+            let has_stepped = if world.is_manual() {
+                step_by_hand(&mut world, &mut heartbeats_left)
+            } else {
+                world.next_event_at().is_some_and(|at| at <= end) && world.step()
+            };
+            if !has_stepped {
                 return records;
             }
         }
@@ -417,13 +353,69 @@ impl<'a> Frame<'a> {
         })
     }
 
+    /// Returns the configuration that a server takes from its log.
+    pub fn configuration_of<'n>(&self, node: &'n NodeView) -> &'n Configuration {
+        if self.seen.settings.rules.keeps(Rule::ConfigurationAtAppend) {
+            node.log.configuration()
+        } else {
+            node.log.configuration_at(node.commit)
+        }
+    }
+
+    /// Returns the configuration by which a server counts, given the rules that are off.
+    pub fn members_of(&self, node: &NodeView) -> Configuration {
+        let rules = self.seen.settings.rules;
+        let mut members = self.configuration_of(node).clone();
+        if !rules.keeps(Rule::JointNeedsBothMajorities) {
+            members.outgoing = None;
+        }
+        if !rules.keeps(Rule::LearnersDoNotCount) {
+            members.voters.append(&mut members.learners);
+        }
+        members
+    }
+
+    /// True if the voters that count are enough for a server.
+    pub fn is_quorum(&self, node: &NodeView, counts: impl Fn(NodeId) -> bool) -> bool {
+        self.is_quorum_of(&self.members_of(node), counts)
+    }
+
+    pub fn is_quorum_of(&self, members: &Configuration, counts: impl Fn(NodeId) -> bool) -> bool {
+        let is_half_enough = !self.seen.settings.rules.keeps(Rule::Majority);
+        members.electorates().all(|voters| {
+            let twice = 2 * voters.iter().filter(|id| counts(**id)).count();
+            twice > voters.len() || (is_half_enough && twice == voters.len())
+        })
+    }
+
     pub fn is_link_dead(&self, from: NodeId, to: NodeId) -> bool {
         is_link_dead(self.seen, from, to)
     }
 
     pub fn delivers(&self, from: NodeId, to: NodeId) -> bool {
-        self.node(from).is_up() && self.node(to).is_up() && !self.is_link_dead(from, to)
+        // A server is a member before it exists, until its entry is committed.
+        let is_up = |id| self.seen.node(id).is_some_and(NodeView::is_up);
+        is_up(from) && is_up(to) && !self.is_link_dead(from, to)
     }
+}
+
+/// Executes the next message or write of a world in manual mode, or else a heartbeat. No server times out.
+fn step_by_hand(world: &mut World<KeyValue>, heartbeats_left: &mut u32) -> bool {
+    let seen = world.snapshot();
+    let mut events = seen.choices().into_iter().map(|(_, event)| event);
+    if let Some(event) = events.find(|event| !matches!(event, Choice::Timer(_) | Choice::Gossip(_))) {
+        return world.command(event.command()).is_ok();
+    }
+
+    let leaders = seen.leaders();
+    if leaders.is_empty() || *heartbeats_left == 0 {
+        return false;
+    }
+    *heartbeats_left -= 1;
+    for leader in leaders.into_iter().filter(|leader| leader.is_up()) {
+        world.command(Command::FireTimer(leader.id)).unwrap();
+    }
+    true
 }
 
 /// Returns the events of one server.
@@ -441,7 +433,7 @@ pub fn sets_link(command: &Command, ends: (NodeId, NodeId), fits: impl Fn(&LinkS
 }
 
 pub fn is_slow_link(link: &LinkSettings) -> bool {
-    link.latency.max() > ms(15) || link.straggling_ppm > 0
+    link.latency.max() > ms(15) || link.reordering_ppm > 0 || link.straggling_ppm > 0
 }
 
 /// True if a record begins a sync that a command has made slow, and that ends after a time.
@@ -457,15 +449,10 @@ pub fn is_slow_sync(record: &Record, command: &Command, after: VirtualTime) -> b
     }
 }
 
-pub fn is_quorum(members: &Configuration, counts: impl Fn(NodeId) -> bool) -> bool {
-    members
-        .electorates()
-        .all(|voters| 2 * voters.iter().filter(|id| counts(**id)).count() > voters.len())
-}
-
 fn is_link_dead(seen: &ClusterView, from: NodeId, to: NodeId) -> bool {
     let link = seen.link(from, to);
     let loses_all = (link.loss_ppm, link.duplication_ppm) == (1_000_000, 0);
-    let has_address = seen.node(from).unwrap().routes.address_of(to).is_some();
+    let address = &seen.node(to).unwrap().routes.own().address;
+    let has_address = seen.node(from).unwrap().routes.address_of(to) == Some(address);
     from != to && (seen.cut.contains(&(from, to)) || loses_all || !has_address)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{Configuration, NodeId};
 use raft_consensus::{Event, ReadWay};
 use raft_simulator::explain::{
     Feasibility, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters,
@@ -10,11 +10,15 @@ use raft_simulator::explain::{
 use raft_simulator::playground::{Command, Condition, NodeView, Record, TraceEvent};
 
 use super::Court;
-use super::run::{Frame, events_of, is_quorum};
+use super::run::{Frame, events_of};
 use super::writes::commits;
 
-pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &ReachableVoters) -> bool {
-    let members = leader.log.configuration();
+pub fn is_true_reach(
+    frame: &Frame<'_>,
+    leader: &NodeView,
+    members: &Configuration,
+    reach: &ReachableVoters,
+) -> bool {
     let those = |fits: &dyn Fn(NodeId) -> bool| -> BTreeSet<NodeId> {
         members.all_voters().into_iter().filter(|id| fits(*id)).collect()
     };
@@ -29,7 +33,7 @@ pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &ReachableVote
         LostContactDirection::In => &heard,
         LostContactDirection::Mixed => &both,
     };
-    *named == reach.reached && reach.is_enough == is_quorum(members, |id| both.contains(&id))
+    *named == reach.reached && reach.is_enough == frame.is_quorum_of(members, |id| both.contains(&id))
 }
 
 fn is_outsider(frame: &Frame<'_>, id: NodeId) -> bool {
@@ -39,14 +43,19 @@ fn is_outsider(frame: &Frame<'_>, id: NodeId) -> bool {
         && frame.seen.nodes.iter().any(lacks_it)
 }
 
-/// True if a leader commits a new write in its term, with the voters that it has.
+/// True if gossip has brought an address. That can end a fault without a command.
+fn is_new_address(record: &Record) -> bool {
+    matches!(record.what, TraceEvent::Routes { .. })
+}
+
+/// True if a leader commits a new write in its term, with the voters and the addresses that it has.
 fn takes_write(frame: &Frame<'_>, leader: &NodeView) -> bool {
     let write = Command::Propose {
         to: Some(leader.id),
         command: "new=1".to_owned(),
     };
     commits(
-        &frame.play(0, Some(write), 300, |_| false),
+        &frame.play(0, Some(write), 300, is_new_address),
         leader,
         leader.log.last_index().next(),
     )
@@ -58,7 +67,11 @@ fn confirms_read(frame: &Frame<'_>, leader: &NodeView) -> bool {
         query: "x".to_owned(),
         way: ReadWay::Index,
     };
-    let records = frame.play(0, Some(read), 300, |_| false);
+
+    // The claim is about the terms of now. A voter that ignores the leader's term can enter it by a timeout.
+    let records = frame.play(0, Some(read), 300, |record| {
+        is_new_address(record) || matches!(record.what, TraceEvent::Node { event: Event::ElectionStarted { term, .. }, .. } if term == leader.term)
+    });
     let mut events = events_of(&records, leader.id).take_while(|own| {
         !matches!(
             own,
@@ -92,11 +105,11 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         LeadershipSituation::Outdated(leader, term) => {
             *term > leader.term
                 && seen.nodes.iter().any(|node| node.term == *term)
-                && (!seen.broken.is_empty() || !takes_write(frame, leader))
+                && !takes_write(frame, leader)
         }
         LeadershipSituation::Frozen(leader) => {
             leader.condition == Condition::Frozen
-                && is_quorum(leader.log.configuration(), |id| {
+                && frame.is_quorum(leader, |id| {
                     seen.node(id).is_none_or(|own| own.term <= leader.term)
                 })
         }
@@ -105,7 +118,8 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         LeadershipSituation::Unobserved(_) => false,
         LeadershipSituation::Led(all) => {
             let holds = |(leader, reach): &(&NodeView, ReachableVoters)| {
-                is_true_reach(frame, leader, reach) && (reach.is_enough || !takes_write(frame, leader))
+                is_true_reach(frame, leader, &frame.members_of(leader), reach)
+                    && (reach.is_enough || !takes_write(frame, leader))
             };
             all.len() == leaders.len() && all.iter().all(holds)
         }
@@ -123,7 +137,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         }
 
         let confirming = outlook.find_voters_confirming_leader(leader);
-        if !is_quorum(leader.log.configuration(), |id| confirming.contains(&id)) {
+        if !frame.is_quorum(leader, |id| confirming.contains(&id)) {
             court.judge("no read", (), leader.id, !confirms_read(frame, leader));
         }
     }

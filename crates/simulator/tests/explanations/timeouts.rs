@@ -25,7 +25,8 @@ pub fn judge(run: &Run, court: &mut Court) {
             }
             Some(EventReason::Violation(violation)) => {
                 let is_off = |blamed: Rule| {
-                    has_command(past, |own| matches!(own, Command::Break(rule) if *rule == blamed))
+                    run.initial_rules.incomplete().any(|rule| rule == blamed)
+                        || has_command(past, |own| *own == Command::Break(blamed))
                 };
                 court.judge("rule", (), violation, violation.rule.is_none_or(is_off));
                 continue;
@@ -187,13 +188,18 @@ fn is_true_silence(
             !has_event(past, |own| matches!(own, Event::BecameLeader { .. }))
         }
         MissedHeartbeatReason::Fired => {
-            has_command(&past[past.partition_point(|own| own.at < now)..], |own| {
-                matches!(own, Command::TieTimers(_))
+            has_command(&past[past.partition_point(|own| own.at < now)..], |command| {
+                matches!(command, Command::TieTimers(_)) || *command == Command::FireTimer(own)
             })
         }
         MissedHeartbeatReason::Down(leader) => has_led(leader) && has_stopped(past, leader),
         MissedHeartbeatReason::Restarted(leader) => {
             has_led(leader) && has_command(past, |own| *own == Command::Restart(leader))
+        }
+        MissedHeartbeatReason::LostDisk(leader) => {
+            let replaces_disk =
+                |own: &Command| matches!(own, Command::ReplaceDisk { node, .. } if *node == leader);
+            has_led(leader) && blamed.is_some_and(replaces_disk)
         }
         MissedHeartbeatReason::Frozen(leader) => {
             has_led(leader)
@@ -411,7 +417,11 @@ fn is_true_failure(
                 && records.iter().any(is_its)
                 && matches!(
                     blamed,
-                    Some(Command::ElectionTimeout { .. } | Command::Drift { .. })
+                    Some(
+                        Command::ElectionTimeout { .. }
+                            | Command::ServerTimeout { .. }
+                            | Command::Drift { .. }
+                    )
                 )
         }
         ElectionFailureKind::SlowNetwork => slow(records).any(|own| {

@@ -1,18 +1,18 @@
 //! Judges what is said about requests and entries: their copies, their fates, and what they wait for.
 
-use raft_consensus::types::{Envelope, LogIndex, Message, NodeId};
+use raft_consensus::types::{Configuration, Envelope, LogIndex, Message, NodeId};
 use raft_consensus::{Event, Rule};
 use raft_simulator::explain::story::{RequestStatus, RowContent, TrackedRequest};
 use raft_simulator::explain::{
     NextCommitStatus, ReplicationDelayReason, ReplicationStage, RequestContent, WaitReason, WaitReasonKind,
 };
 use raft_simulator::playground::{
-    Command, Condition, DiskSettings, LinkSettings, Loss, MessageView, NodeView, Record, RoleView,
+    Command, Condition, DiskSettings, LinkSettings, Loss, MessageView, NodeView, Record, RoleView, Switch,
     TraceEvent, Whereabouts,
 };
 
 use super::Court;
-use super::run::{Frame, Run, events_of, is_quorum, is_slow_link, is_slow_sync, ms, sets_link};
+use super::run::{Frame, Run, events_of, is_slow_link, is_slow_sync, ms, sets_link};
 use super::situation::is_true_reach;
 use super::timeouts::lost;
 
@@ -34,6 +34,20 @@ fn has_confirmed(leader: &NodeView, id: NodeId, index: LogIndex) -> bool {
         RoleView::Leader { peers, .. } => peers.get(&id).is_some_and(|peer| peer.matched >= index),
         _ => false,
     }
+}
+
+fn has_enough_copies(frame: &Frame<'_>, leader: &NodeView, index: LogIndex) -> bool {
+    frame.is_quorum(leader, |id| has_confirmed(leader, id, index))
+}
+
+/// True if a leader has enough copies of an entry, and does not commit it before its next copy.
+fn awaits_recount(frame: &Frame<'_>, leader: &NodeView, index: LogIndex) -> bool {
+    let events = events_of(frame.future(), leader.id);
+    let mut before_next_copy =
+        events.take_while(|own| !matches!(own, Event::MatchAdvanced { .. } | Event::Flushed { .. }));
+    has_enough_copies(frame, leader, index)
+        && leader.commit < index
+        && !before_next_copy.any(|own| matches!(own, Event::CommittedByCounting { .. }))
 }
 
 /// True for a message of a leader's term between it and a follower, other than a heartbeat.
@@ -96,7 +110,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
                 "wait",
                 &wait.kind,
                 (&request.content, &wait.causes),
-                is_true_wait(frame, request, &wait),
+                is_true_wait(frame, request, &wait, |leader| frame.members_of(leader)),
             );
             if let WaitReasonKind::HeldUp(_, holdup) = wait.kind {
                 court.count(&format!("holdup {holdup:?}"));
@@ -120,11 +134,14 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
             && let Some(wait) =
                 WaitReason::find_at_past_line(request, &story.line_facts()[row.first_line_index])
         {
+            // A row counts copies by the voters of the newest leader, and so does its reason.
+            let members =
+                request.effective_configuration(&story.line_facts()[row.first_line_index].lifelines);
             court.judge(
                 "past wait",
                 &wait.kind,
                 &request.content,
-                is_true_wait(frame, request, &wait),
+                is_true_wait(frame, request, &wait, |_| members.clone()),
             );
         }
 
@@ -173,8 +190,9 @@ fn judge_commit(frame: &Frame<'_>, node: &NodeView, court: &mut Court) {
                     is_true_stage(frame, node, id, stage),
                 );
             }
-            stages.keys().all(|id| !has_confirmed(node, *id, index))
+            stages.keys().all(|id| !has_confirmed(node, *id, index)) && !has_enough_copies(frame, node, index)
         }
+        NextCommitStatus::NotRecounted => awaits_recount(frame, node, index),
     };
     court.judge("commit", &claim, node.id, is_true);
 }
@@ -213,7 +231,13 @@ fn is_true_stage(frame: &Frame<'_>, leader: &NodeView, id: NodeId, stage: Replic
     }
 }
 
-fn is_true_wait(frame: &Frame<'_>, request: &TrackedRequest, wait: &WaitReason) -> bool {
+/// `members_of` returns the configuration by which the claim counts the voters of a leader.
+fn is_true_wait(
+    frame: &Frame<'_>,
+    request: &TrackedRequest,
+    wait: &WaitReason,
+    members_of: impl Fn(&NodeView) -> Configuration,
+) -> bool {
     let entry = request.entry.as_ref().map(|own| own.position);
     let has_it = |node: &NodeView| entry.is_some_and(|own| node.log.term_at(own.index) == Some(own.term));
     let is_forward = |own: &Envelope| matches!(&own.message, Message::Forward(own) if own.id == request.id);
@@ -243,7 +267,7 @@ fn is_true_wait(frame: &Frame<'_>, request: &TrackedRequest, wait: &WaitReason) 
         WaitReasonKind::NotInLog(id) => leaders[0].id == id && !leaders.iter().any(|own| has_it(own)),
         WaitReasonKind::OutOfReach(id, ref reach) => {
             let leader = frame.node(id);
-            is_true_reach(frame, leader, reach)
+            is_true_reach(frame, leader, &members_of(leader), reach)
                 && !reach.is_enough
                 && entry.is_none_or(|own| !commits(frame.future(), leader, own.index))
         }
@@ -271,19 +295,22 @@ fn is_true_wait(frame: &Frame<'_>, request: &TrackedRequest, wait: &WaitReason) 
                 frame.node(id),
                 wait.causes.first().and_then(|line| frame.run.command(*line)),
             );
-            let mut voters = leader.log.configuration().all_voters().into_iter();
+            let mut voters = frame.members_of(leader).all_voters().into_iter();
             voters.any(|id| {
                 !has_confirmed(leader, id, needed(leader)) && holds_up(frame, leader, id, holdup, blamed)
             })
         }
+        WaitReasonKind::NotRecounted(id) => awaits_recount(frame, frame.node(id), needed(frame.node(id))),
         WaitReasonKind::OnTheWay if entry.is_none() => forward.is_some(),
         WaitReasonKind::OnTheWay => leaders.iter().filter(|own| has_it(own)).any(|leader| {
-            is_quorum(leader.log.configuration(), |id| {
-                let travels = |own: &MessageView| is_between(&own.envelope, leader, id) && !is_held(own);
-                has_confirmed(leader, id, needed(leader))
-                    || !frame.node(id).writes.is_empty()
-                    || frame.seen.messages.iter().any(travels)
-            })
+            let is_stuck = leader.commit < needed(leader) && has_enough_copies(frame, leader, needed(leader));
+            !is_stuck
+                && frame.is_quorum(leader, |id| {
+                    let travels = |own: &MessageView| is_between(&own.envelope, leader, id) && !is_held(own);
+                    has_confirmed(leader, id, needed(leader))
+                        || frame.seen.node(id).is_some_and(|voter| !voter.writes.is_empty())
+                        || frame.seen.messages.iter().any(travels)
+                })
         }),
     }
 }
@@ -341,10 +368,15 @@ pub fn loses(command: &Command, envelope: &Envelope, loss: Loss) -> bool {
             !groups.iter().any(|own| own.contains(&from) && own.contains(&to))
         }
         (Loss::Cut, Command::CutOnly(links)) => links.contains(&ends),
+        (Loss::Cut, Command::Cut { from: one, to: other }) => {
+            [(*one, *other), (*other, *one)].contains(&ends)
+        }
         (Loss::Cut, _) => *command == Command::CutOneWay { from, to },
-        (Loss::ReceiverDown, Command::Crash(id) | Command::CutPower(id)) => *id == to,
+        (Loss::ReceiverDown, Command::Crash(id) | Command::CutPower(id) | Command::Tear(id)) => *id == to,
         (Loss::ReceiverDown, _) => false,
-        (Loss::NoRoute | Loss::NobodyThere, _) => *command == Command::LoseRoute { at: from, of: to },
+        (Loss::NoRoute | Loss::NobodyThere, _) => {
+            [Command::LoseRoute { at: from, of: to }, Command::Readdress(to)].contains(command)
+        }
         (Loss::ByHand, _) => matches!(command, Command::Drop(_)),
     }
 }
@@ -359,10 +391,27 @@ pub fn judge_losses(run: &mut Run, court: &mut Court) {
         | RequestStatus::Committed => false,
     };
     let gone: Vec<TrackedRequest> = run.requests().into_iter().filter(is_gone).cloned().collect();
-    if gone.is_empty() || run.has_given(|own| matches!(own, Command::Break(_))) {
+    if gone.is_empty() {
         return;
     }
 
+    // Without Raft's assumptions, a confirmed write can vanish and come back. So only the present counts.
+    let (gone, undone): (Vec<_>, Vec<_>) = gone
+        .into_iter()
+        .partition(|request| request.status() == RequestStatus::Refused || !run.has_broken_assumption());
+    for request in undone
+        .iter()
+        .filter(|request| request.status() == RequestStatus::Lost)
+    {
+        court.judge(
+            "present fate",
+            request.status(),
+            &request.content,
+            !has_any_voter_entry(run, request),
+        );
+    }
+
+    run.give(Command::Manual(Switch::Off));
     run.give(Command::Heal);
     run.give(Command::Link {
         from: None,
@@ -380,13 +429,38 @@ pub fn judge_losses(run: &mut Run, court: &mut Court) {
     run.wait(1500);
 
     for request in gone {
-        let RequestContent::Write(text) = &request.content else {
+        let (RequestContent::Write(text) | RequestContent::Retry(text)) = &request.content else {
             continue;
         };
+
+        // A retry has the same text, but an entry of its own.
+        let others = run.requests().into_iter().filter(|other| other.id != request.id);
+        let copies: Vec<_> = others
+            .filter(|other| matches!(&other.content, RequestContent::Write(own) | RequestContent::Retry(own) if own == text))
+            .filter_map(|other| Some(other.entry.as_ref()?.position))
+            .collect();
         let applies = |own: &Record| match &own.what {
-            TraceEvent::Applied { payload, .. } => payload.command().is_some_and(|own| own == text),
+            TraceEvent::Applied {
+                payload, position, ..
+            } => payload.command().is_some_and(|own| own == text) && !copies.contains(position),
             _ => false,
         };
         court.judge("fate", request.status(), text, !run.trace.iter().any(applies));
     }
+}
+
+fn has_any_voter_entry(run: &mut Run, request: &TrackedRequest) -> bool {
+    let Some(entry) = &request.entry else { return false };
+    let is_voter = |id| {
+        request
+            .members
+            .as_ref()
+            .is_none_or(|members| members.is_voter(id))
+    };
+    let has_entry = |node: &NodeView| node.log.term_at(entry.position.index) == Some(entry.position.term);
+    run.world
+        .snapshot()
+        .nodes
+        .iter()
+        .any(|node| is_voter(node.id) && has_entry(node))
 }
