@@ -137,7 +137,7 @@ fn a_hundred_runs_make_no_false_claim() {
 fn runs_that_made_rare_false_claims_make_none() {
     let mut court = Court::default();
     for seed in [
-        330, 1239, 1446, 1650, 1663, 1734, 2958, 3052, 3058, 3447, 3758, 5037,
+        330, 869, 1239, 1446, 1650, 1663, 1734, 2958, 3052, 3058, 3447, 3758, 5037,
     ] {
         try_run(seed, &mut court);
     }

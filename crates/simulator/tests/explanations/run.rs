@@ -327,7 +327,7 @@ impl<'a> Frame<'a> {
             }
             world.go_on();
             let has_stepped = if world.is_manual() {
-                step_by_hand(&mut world, &mut heartbeats_left)
+                step_by_hand(&mut world, draw, &mut heartbeats_left)
             } else {
                 world.next_event_at().is_some_and(|at| at <= end) && world.step()
             };
@@ -400,9 +400,15 @@ impl<'a> Frame<'a> {
 }
 
 /// Executes the next message or write of a world in manual mode, or else a heartbeat. No server times out.
-fn step_by_hand(world: &mut World<KeyValue>, heartbeats_left: &mut u32) -> bool {
+fn step_by_hand(world: &mut World<KeyValue>, draw: u64, heartbeats_left: &mut u32) -> bool {
     let seen = world.snapshot();
-    let mut events = seen.choices().into_iter().map(|(_, event)| event);
+    let mut choices = seen.choices();
+
+    // The user chooses the order, so half of the copies take the latest events first.
+    if draw % 2 == 1 {
+        choices.reverse();
+    }
+    let mut events = choices.into_iter().map(|(_, event)| event);
     if let Some(event) = events.find(|event| !matches!(event, Choice::Timer(_) | Choice::Gossip(_))) {
         return world.command(event.command()).is_ok();
     }

@@ -303,10 +303,11 @@ impl<'a> ClusterOutlook<'a> {
                 ReplicationStage::Request(_) | ReplicationStage::Disk(_) | ReplicationStage::Answer(_)
             )
         };
-        if self
-            .faults()
-            .has_majority(&members, |voter| stages.get(&voter).is_none_or(is_under_way))
-        {
+        let will_acknowledge = |voter| {
+            // A joining server is a member before it exists.
+            self.cluster.node(voter).is_some() && stages.get(&voter).is_none_or(is_under_way)
+        };
+        if self.faults().has_majority(&members, will_acknowledge) {
             return Some(WaitReason::new(WaitReasonKind::OnTheWay, None));
         }
         None
