@@ -10,6 +10,7 @@ mod past;
 mod play;
 mod playable;
 mod point;
+mod replay;
 mod run;
 mod settle;
 mod travel;
@@ -20,6 +21,7 @@ pub(crate) use self::mirror::DataFolderSyncTarget;
 pub(crate) use self::past::SessionHistoryRecovery;
 pub use self::playable::{Banner, Playable};
 pub(crate) use self::point::TimelinePoint;
+pub(crate) use self::replay::Replayer;
 pub use self::run::Ticked;
 pub use self::travel::Undone;
 pub(crate) use self::wait::WaitOutcome;
@@ -116,8 +118,6 @@ pub struct RewindableCluster<W: Playable> {
     live: Option<LiveClusterState>,
     /// Time at which a task ends. Time does not run past it.
     end: Option<VirtualTime>,
-    /// True if the session began with a hand-written state that Raft can't reach.
-    has_impossible_start: bool,
     /// The number of the user's commands, bookmarks, edits and answers.
     user_action_count: u64,
     data_folder_sync_target: DataFolderSyncTarget,
@@ -146,10 +146,9 @@ impl<W: Playable> RewindableCluster<W> {
         story.initial_facts = Some(InitialClusterFacts::from_cluster(
             &cluster,
             story.labels().is_some(),
+            initial_trace_len,
         ));
 
-        // A hand-written state has no trace.
-        let has_impossible_start = initial_trace_len == 0 && possible::obstacle(&cluster).is_some();
         let machine = world.machine_facts(&cluster);
         let disk_overrides = world.disk_overrides();
         let lines_before_session = world.told().saturating_sub(story.len() as u64);
@@ -157,7 +156,6 @@ impl<W: Playable> RewindableCluster<W> {
         Self {
             live,
             end: None,
-            has_impossible_start,
             machine,
             cluster,
             omits_contents: false,
@@ -362,7 +360,7 @@ impl<W: Playable> RewindableCluster<W> {
             banner.detail.clone_from(&violation.detail);
         }
 
-        if self.has_impossible_start {
+        if self.has_impossible_start() {
             banner.detail = format!("{} {}", possible::CAUSE, banner.detail);
         }
         Some(banner)
@@ -370,7 +368,7 @@ impl<W: Playable> RewindableCluster<W> {
 
     /// True if the session began with a hand-written state that Raft can't reach.
     pub(crate) fn has_impossible_start(&self) -> bool {
-        self.has_impossible_start
+        self.story.initial_facts.is_some_and(|facts| facts.is_impossible)
     }
 
     /// Starts long work that does not run this cluster.

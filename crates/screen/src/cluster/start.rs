@@ -3,6 +3,7 @@
 
 use raft_consensus::Log;
 use raft_consensus::types::{Entry, Payload, VirtualTime};
+use raft_play_files::teaching::possible;
 use raft_simulator::playground::ClusterView;
 
 /// The number of entries of each log that are checked for signs that the log was typed by hand.
@@ -15,12 +16,14 @@ pub(crate) struct InitialClusterFacts {
     pub(crate) opened_at: VirtualTime,
     /// The last index of the longest log if the logs were typed by hand, or else 0.
     pub(crate) last_typed_index: u64,
+    /// True for a hand-written state that Raft can't reach.
+    pub(crate) is_impossible: bool,
 }
 
 impl InitialClusterFacts {
     /// Collects the facts from a cluster that was just opened. `has_labels` is true if its logs
-    /// come from a typed table.
-    pub(crate) fn from_cluster(cluster: &ClusterView, has_labels: bool) -> Self {
+    /// come from a typed table. `trace_len` is the number of trace records that have led to it.
+    pub(crate) fn from_cluster(cluster: &ClusterView, has_labels: bool, trace_len: u64) -> Self {
         let logs = || cluster.nodes.iter().map(|node| &node.log);
         let are_logs_typed = has_labels || logs().any(has_repeated_no_op);
         let last_typed_index = if are_logs_typed {
@@ -32,6 +35,8 @@ impl InitialClusterFacts {
         Self {
             opened_at: cluster.now,
             last_typed_index,
+            // A hand-written state has no trace.
+            is_impossible: trace_len == 0 && possible::obstacle(cluster).is_some(),
         }
     }
 }

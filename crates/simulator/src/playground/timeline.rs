@@ -536,6 +536,21 @@ impl<C> Timeline<C> {
         self.executed_commands = executed_commands;
         has_arrived
     }
+
+    /// Takes a world in any state to the last checkpoint before the command at `index` of the current
+    /// branch. Returns the number of commands before that checkpoint, or `None` if it can't be restored.
+    #[doc(hidden)]
+    pub fn restore_world_before_command<W: Rewind<Checkpoint = C>>(
+        &self,
+        world: &mut W,
+        index: usize,
+    ) -> Option<usize> {
+        let saved = self
+            .branch()
+            .last_checkpoint_matching(|saved| saved.moment.commands <= index)?;
+        let is_restored = world.return_to(&saved.checkpoint);
+        is_restored.then_some(saved.moment.commands)
+    }
 }
 
 /// Returns the moment just before the command or the event that the world executed last.

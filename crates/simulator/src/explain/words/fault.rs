@@ -372,9 +372,9 @@ fn choose_violation_hint(property: Option<Property>) -> &'static str {
             "Time stops here, so that you can see what the program had received."
         }
         Some(Property::ReadsSeeAcknowledged) => {
-            "This can't happen if every rule of Raft is kept. With leases, no clock may be much \
-             slower than the others, either."
+            "Raft prevents this only if every rule is kept, disks keep their data, and the read is not \
+             local. A lease also needs clocks of nearly the same speed."
         }
-        _ => "This can't happen if every rule of Raft is kept.",
+        _ => "Raft prevents this only if every rule is kept, and disks keep their data.",
     }
 }
