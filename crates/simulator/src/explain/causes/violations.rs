@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
-use raft_consensus::{Event, Rule};
+use raft_consensus::{Event, ReadWay, Rule};
 use raft_server::machine::readable;
 
 use super::{CauseContext, TraceRecordStoryLine};
@@ -15,6 +15,7 @@ use crate::explain::election::ElectionTracker;
 use crate::explain::faults::{FaultHistory, FaultKind};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::story::StoryLine;
+use crate::playground::Command;
 
 /// The rules that prevent two votes in a term. A restart can lose a vote that is not on disk.
 const SINGLE_VOTE_RULES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
@@ -262,12 +263,34 @@ impl UnsafeStepTracker {
             .max()
     }
 
-    /// Returns the disabled rule behind a violation, or `None` if several rules could be behind it.
+    /// Returns the disabled rule behind a violation. Returns `None` if several rules could be behind it,
+    /// or if it has another cause.
     fn find_rule_to_blame(
         &self,
+        context: CauseContext<'_>,
         property: Option<Property>,
-        disabled_rules: &[DisabledRule],
     ) -> Option<DisabledRule> {
+        // A local read can be stale under all rules.
+        let is_stale_read = property == Some(Property::ReadsSeeAcknowledged);
+        let is_local_read = |command: &Command| {
+            matches!(
+                command,
+                Command::Read {
+                    way: ReadWay::Local,
+                    ..
+                }
+            )
+        };
+        if is_stale_read
+            && context
+                .commands
+                .find_command_given_at(context.now, is_local_read)
+                .is_some()
+        {
+            return None;
+        }
+
+        let disabled_rules = list_disabled_rules(context.faults);
         let suspect_rules: &[Rule] = match property {
             Some(Property::DurableBeforeSent) => &[Rule::PersistVoteBeforeAnswering],
             Some(Property::AcknowledgedDurable) => &[Rule::PersistEntriesBeforeAcknowledging],
@@ -285,10 +308,24 @@ impl UnsafeStepTracker {
         let blamed = find_sole_rule(disabled_suspects).or_else(|| find_sole_rule(disabled_rules.iter()))?;
 
         // A slow clock alone makes a lease read stale, whichever other rule happens to be off.
-        let is_unrelated = property == Some(Property::ReadsSeeAcknowledged)
-            && self.latest_step.is_none()
-            && !READ_RULES.contains(&blamed.rule);
-        if is_unrelated { None } else { Some(blamed) }
+        let is_read_rule = is_stale_read && READ_RULES.contains(&blamed.rule);
+        if is_stale_read && !is_read_rule && self.latest_step.is_none() {
+            return None;
+        }
+
+        // A lost disk alone can violate any guarantee. So beside it, a rule must have shown an effect.
+        let has_side_effect = matches!(
+            self.latest_step,
+            Some(RecordedStep {
+                step: UnsafeStep::Other(_),
+                ..
+            })
+        );
+        let has_shown_effect = has_side_effect
+            || is_read_rule
+            || suspect_rules.contains(&blamed.rule)
+            || self.find_line_quoting(blamed.rule).is_some();
+        (has_shown_effect || !context.memory.is_any_disk_lost()).then_some(blamed)
     }
 
     /// Returns the cause of a violation: the disabled rule, the unsafe step, and the wins involved.
@@ -316,7 +353,7 @@ impl UnsafeStepTracker {
         let blamed_rule = if is_program_failure {
             None
         } else {
-            self.find_rule_to_blame(property, &list_disabled_rules(context.faults))
+            self.find_rule_to_blame(context, property)
         };
 
         let lost_disks = find_lost_disks_to_blame(context, property);
@@ -412,12 +449,15 @@ impl UnsafeStepTracker {
 
 /// Returns the lines at which the disks behind a violation were lost, oldest first.
 fn find_lost_disks_to_blame(context: CauseContext<'_>, property: Option<Property>) -> Vec<StoryLineId> {
-    let latest_win = context.memory.elections.wins().next_back();
+    let elections = &context.memory.elections;
+    let latest_win = elections.wins().next_back();
     let is_to_blame = |server: &NodeId| match property {
-        // A wrong leader needs the vote of a server that has forgotten something.
-        Some(Property::ElectionSafety | Property::LeaderCompleteness) => {
-            latest_win.is_none_or(|win| win.counted_voters().contains(server))
-        }
+        // A wrong leader needs the vote of a server that has forgotten something. Of two leaders
+        // of one term, either can be the wrong one.
+        Some(Property::ElectionSafety | Property::LeaderCompleteness) => latest_win.is_none_or(|latest| {
+            let mut wins_of_term = elections.wins().filter(|win| win.term == latest.term);
+            wins_of_term.any(|win| win.counted_voters().contains(server))
+        }),
         // The steps of a stale read show whether a lost disk matters.
         Some(Property::ReadsSeeAcknowledged) => false,
         _ => true,
