@@ -220,6 +220,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Tells the story of a running cluster from now on.
     pub fn from_here(mut world: World<M>) -> Self {
         let narrator = Narrator::from_here::<M>(&world.snapshot());
+        world.record_violations_of_restored_state();
         Self::new(world, narrator)
     }
 

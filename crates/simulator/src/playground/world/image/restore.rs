@@ -15,6 +15,7 @@ use super::super::super::host::{HostKind, HostedNode, StoppedNode};
 use super::super::super::machine_vtable::MachineVtable;
 use super::super::super::network::{MessageInFlight, SimulatedNetwork};
 use super::super::super::random::RandomSource;
+use super::super::super::record::TraceEvent;
 use super::super::super::trace::TraceBuffer;
 use super::super::start::node_settings;
 use super::super::{
@@ -108,6 +109,23 @@ impl<M: Inspect + Default> World<M> {
             world.is_halted = !new_violations.is_empty();
         }
         Ok(world)
+    }
+
+    /// If time is stopped, records the violations that have stopped it. A restored world has no records
+    /// of them, so the Story could not explain them. The hash of the trace stays the same.
+    #[doc(hidden)]
+    pub fn record_violations_of_restored_state(&mut self) {
+        if !self.is_halted {
+            return;
+        }
+
+        let (_, latest_violations) = self.checks.earlier_and_latest();
+        for violation in latest_violations {
+            let property = violation.property.name().to_owned();
+            let detail = violation.to_string();
+            self.trace
+                .record_observation(self.now, TraceEvent::Violated { property, detail });
+        }
     }
 
     fn restore_network(&mut self, image: &WorldImage) {
