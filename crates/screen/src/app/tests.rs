@@ -1,6 +1,8 @@
 //! Tests of the whole application, driven by keys and commands, and the helpers that they share.
 
 mod cluster;
+#[path = "../../../simulator/tests/common/every_command.rs"]
+mod every_command;
 mod files;
 mod input;
 mod panes;

@@ -2,15 +2,19 @@
 //!
 //! Each step is a line of the Story, so the user can go to its moment. The steps come from the
 //! recorded causes of the lines, and never from their text. [`chain`] has the invariants of the
-//! search, and an example.
+//! search, and an example. When the user asks, [replays](necessity) check and complete the commands.
 
 mod chain;
 mod elections;
+mod entries;
 mod lost;
+pub(crate) mod necessity;
+mod outcome;
 mod pending;
+pub(crate) mod premises;
 mod repairs;
 pub(crate) mod requests;
-mod stale;
+pub(crate) mod stale;
 pub(crate) mod subject;
 mod violations;
 
@@ -23,6 +27,8 @@ use raft_simulator::explain::{ClusterOutlook, WaitReason, WaitReasonKind, Wordin
 use raft_simulator::playground::{ServerNames, Why};
 
 use self::chain::CauseChain;
+use self::necessity::ReplayFindings;
+use crate::cluster::session::{Playable, RewindableCluster};
 use crate::cluster::story::Story;
 use crate::describe::command_prefix::CommandPrefix;
 
@@ -73,11 +79,43 @@ pub(crate) struct CauseStep {
 impl RowExplanation {
     /// Explains a row as it is after `passed_lines` lines, the moment that `outlook` describes. A
     /// row that begins later is explained as it will end.
+    ///
+    /// This uses only the recorded causes, so it is cheap enough for each frame.
     pub(crate) fn for_row(
         story: &Story,
         row_index: usize,
         passed_lines: usize,
         outlook: &ClusterOutlook<'_>,
+    ) -> Self {
+        Self::from_causes_and_findings(
+            story,
+            row_index,
+            passed_lines,
+            outlook,
+            &ReplayFindings::default(),
+        )
+    }
+
+    /// Like [`for_row`](Self::for_row), but also replays the session's run to find the commands that
+    /// the outcome needed.
+    pub(crate) fn for_row_with_replays<W: Playable>(
+        session: &RewindableCluster<W>,
+        row_index: usize,
+        passed_lines: usize,
+        outlook: &ClusterOutlook<'_>,
+    ) -> Self {
+        let story = session.story();
+        let draft = Self::for_row(story, row_index, passed_lines, outlook);
+        let findings = ReplayFindings::from_replays(session, &draft);
+        Self::from_causes_and_findings(story, row_index, passed_lines, outlook, &findings)
+    }
+
+    fn from_causes_and_findings(
+        story: &Story,
+        row_index: usize,
+        passed_lines: usize,
+        outlook: &ClusterOutlook<'_>,
+        findings: &ReplayFindings,
     ) -> Self {
         let is_future_row = story.rows().all()[row_index].first_line_index >= passed_lines;
         let passed_lines = if is_future_row {
@@ -90,8 +128,7 @@ impl RowExplanation {
         let content = row.content_after(passed_lines);
         let deciding_line = row.deciding_line_index(passed_lines);
 
-        // Collect the steps. Only elections, violations and requests can have a verdict.
-        let mut chain = CauseChain::new(story);
+        let mut chain = CauseChain::new(story, findings);
         let mut verdict = None;
         match content {
             RowContent::Election(election) => {
@@ -108,7 +145,8 @@ impl RowExplanation {
                     violations::add_violation_steps_and_get_verdict(&mut chain, violation, deciding_line);
             }
             RowContent::Repair(repair) => {
-                repairs::add_log_repair_steps(&mut chain, row, repair, passed_lines);
+                verdict =
+                    repairs::add_log_repair_steps_and_get_verdict(&mut chain, row, repair, passed_lines);
             }
             RowContent::Event(RowEventKind::NewServer(_), _) => explain_new_server(&mut chain, deciding_line),
             _ => match content.requests().last() {
@@ -126,6 +164,7 @@ impl RowExplanation {
             },
         }
 
+        chain.apply_replay_findings();
         let blamed = chain.blamed_line();
         let (steps, deciding_line) = chain.into_steps_and_deciding_line(deciding_line);
 
@@ -180,6 +219,12 @@ pub(crate) fn strip_section_reference(text: &str) -> &str {
     } else {
         text
     }
+}
+
+/// Joins the sentences of a verdict. Returns `None` if all are absent.
+fn join_sentences(sentences: impl IntoIterator<Item = Option<String>>) -> Option<String> {
+    let sentences: Vec<String> = sentences.into_iter().flatten().collect();
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
 /// Says why a row is stuck or has gone wrong after `passed_lines` lines, e.g. `S2 is frozen`.

@@ -8,4 +8,5 @@ mod decisive;
 mod glimpse;
 mod misleading;
 mod needed_faults;
+mod premises;
 mod reasons;

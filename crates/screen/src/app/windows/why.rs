@@ -44,9 +44,12 @@ pub(crate) fn explain_current_moment<W: Playable>(cx: &mut Workspace<W>) {
 pub(crate) fn explain_story_row<W: Playable>(cx: &mut Workspace<W>, row: usize) {
     // The chain must describe the current moment, not the preview of an earlier step.
     cx.session.end_moment_preview();
-    let story = cx.session.story();
-    let explanation =
-        RowExplanation::for_row(story, row, passed_line_count(cx), &cx.current_frame().outlook());
+    let explanation = RowExplanation::for_row_with_replays(
+        &cx.session,
+        row,
+        passed_line_count(cx),
+        &cx.current_frame().outlook(),
+    );
 
     show_explanation(cx, explanation.deciding_line, Some(explanation));
 }
@@ -167,7 +170,7 @@ fn find_chain_with_line<W: Playable>(cx: &Workspace<W>, line: usize) -> Option<R
     let outlook = story.outlook(cx.session.cluster());
     subject::find_rows_begun_or_decided_by(story, line)
         .into_iter()
-        .map(|row| RowExplanation::for_row(story, row, passed_lines, &outlook))
+        .map(|row| RowExplanation::for_row_with_replays(&cx.session, row, passed_lines, &outlook))
         .find(|chain| chain.step_index_of_line(line).is_some())
 }
 

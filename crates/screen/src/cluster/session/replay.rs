@@ -99,7 +99,10 @@ impl<'a, W: Playable> Replayer<'a, W> {
         aftermath: Duration,
         mut visit: impl FnMut(&NarratedLine) -> ControlFlow<()>,
     ) -> bool {
-        let omitted_commands = self.omissible.iter().filter(|command| omitted_lines.contains(&command.line));
+        let omitted_commands = self
+            .omissible
+            .iter()
+            .filter(|command| omitted_lines.contains(&command.line));
         let omitted: BTreeSet<usize> = omitted_commands.map(|command| command.index).collect();
         let Some(&first_omitted) = omitted.first() else {
             return false;
@@ -124,7 +127,8 @@ impl<'a, W: Playable> Replayer<'a, W> {
 
         for index in first_command..self.command_count {
             let timed = self.command_at(index);
-            self.run_to(timed.at, timed.after, &mut ignore_line).continue_value()?;
+            self.run_to(timed.at, timed.after, &mut ignore_line)
+                .continue_value()?;
 
             let line_number = self.spare.told().checked_sub(lines_before_session)?;
             let line = story.history().count_retained_lines(line_number);
@@ -165,7 +169,8 @@ impl<'a, W: Playable> Replayer<'a, W> {
             .continue_value()?;
 
         let timed = self.command_at(index);
-        self.run_to(timed.at, timed.after, &mut ignore_line).continue_value()
+        self.run_to(timed.at, timed.after, &mut ignore_line)
+            .continue_value()
     }
 
     /// Executes each command of a range at its moment, except the `omitted` ones.
@@ -223,7 +228,10 @@ impl<'a, W: Playable> Replayer<'a, W> {
         self.remaining_records = self.remaining_records.saturating_sub(cost);
 
         let lines = self.spare.drain_narrated_lines();
-        lines.iter().try_for_each(visit).map_break(|()| Interruption::Satisfied)
+        lines
+            .iter()
+            .try_for_each(visit)
+            .map_break(|()| Interruption::Satisfied)
     }
 }
 

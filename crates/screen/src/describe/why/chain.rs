@@ -13,11 +13,14 @@
 //! - A command ends a path. The first command that the search adds gets the blame, so the order of
 //!   the calls matters. A command that already was a step, such as the explained request, is never
 //!   blamed.
+//! - [Replays](super::necessity) have the last word. Each command that they prove needed is a step,
+//!   and takes the blame from an unneeded one.
 //! - At [`DEPTH_MAX`], and at the win of an earlier election, the search leaves out the steps in
 //!   between. It follows only the main causes, and adds any command that they lead back to.
 //! - The result is in chronological order, and has 1 to [`STEPS_MAX`] steps, or up to
-//!   [`VIOLATION_STEPS_MAX`] for a violation. If there are more, the last, the deciding, the blamed
-//!   and the essential steps have priority. Other commands and failed servers come next.
+//!   [`VIOLATION_STEPS_MAX`] for a violation, besides those that only a replay has found. If there are
+//!   more, the last, the deciding, the blamed, the needed and the essential steps have priority.
+//!   Other commands and failed servers come next.
 //!
 //! # Example
 //!
@@ -42,6 +45,7 @@ use raft_simulator::explain::story::{RowContent, StoryRow, line_sentence_variant
 use raft_simulator::explain::{AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, Wordings};
 use raft_simulator::playground::{Mark, ServerNames, Why};
 
+use super::necessity::{Necessity, ReplayFindings, is_repair};
 use super::subject::find_last_membership_change;
 use super::{CauseStep, strip_section_reference};
 use crate::cluster::story::Story;
@@ -56,12 +60,15 @@ const DEPTH_MAX: usize = 4;
 /// The steps of an explanation that have been found so far.
 pub(super) struct CauseChain<'a> {
     pub(super) story: &'a Story,
+    pub(super) findings: &'a ReplayFindings,
     /// The steps in the order in which they were found.
     steps: Vec<DraftStep>,
     /// The line of the first command that following a cause has led to.
     blamed_line: Option<usize>,
     /// The line of the step that has decided the outcome. `None` means the last step.
     deciding_line: Option<usize>,
+    /// The number of steps that only a replay has found.
+    replay_step_count: usize,
 }
 
 /// A step that is not formatted yet.
@@ -77,12 +84,14 @@ struct DraftStep {
 }
 
 impl<'a> CauseChain<'a> {
-    pub(super) const fn new(story: &'a Story) -> Self {
+    pub(super) const fn new(story: &'a Story, findings: &'a ReplayFindings) -> Self {
         Self {
             story,
+            findings,
             steps: Vec::new(),
             blamed_line: None,
             deciding_line: None,
+            replay_step_count: 0,
         }
     }
 
@@ -94,14 +103,6 @@ impl<'a> CauseChain<'a> {
     /// Returns the line with this ID, if there is an ID and the Story still has that line.
     pub(super) fn find_line(&self, line_id: Option<StoryLineId>) -> Option<usize> {
         self.story.history().find_line_index(line_id?)
-    }
-
-    /// True if the line is a user's action, such as a crash, or a client's request.
-    fn is_command(&self, line: usize) -> bool {
-        matches!(
-            self.story.line_facts(line).event,
-            StoryEvent::Action(_) | StoryEvent::Request { .. }
-        )
     }
 
     /// Returns the index of the step for this line. All user actions in one row count as one step.
@@ -226,7 +227,7 @@ impl<'a> CauseChain<'a> {
 
     /// Follows the main cause of each line back to a command, and adds only that command.
     pub(super) fn add_root_cause(&mut self, mut line: usize) {
-        while !self.is_command(line) {
+        while !is_command(self.story, line) {
             let Some(main_cause) = self.direct_causes(line).next() else {
                 return;
             };
@@ -240,7 +241,7 @@ impl<'a> CauseChain<'a> {
         // A cause is earlier than its effect, so taking the latest line first visits each line once.
         let mut lines: BTreeSet<usize> = self.step_lines().collect();
         while let Some(line) = lines.pop_last() {
-            if self.is_command(line) {
+            if is_command(self.story, line) {
                 self.add_step_with_causes(line);
             }
             lines.extend(self.direct_causes(line));
@@ -272,6 +273,44 @@ impl<'a> CauseChain<'a> {
         }
     }
 
+    /// Removes the commands that a replay has proved unneeded and for which `should_remove` is true,
+    /// unless their steps say what they have done.
+    pub(super) fn remove_unneeded_commands(&mut self, should_remove: impl Fn(usize) -> bool) {
+        let findings = self.findings;
+        self.steps.retain(|step| {
+            step.custom_text.is_some() || !findings.is_unneeded(step.line) || !should_remove(step.line)
+        });
+        if let Some(line) = self.blamed_line
+            && self.find_step_index(line).is_none()
+        {
+            self.blamed_line = None;
+        }
+    }
+
+    /// Adds the commands that the replays have proved needed, and corrects the blame.
+    pub(super) fn apply_replay_findings(&mut self) {
+        let findings = self.findings;
+        let recorded_step_count = self.steps.len();
+        for line in findings.needed_lines() {
+            self.add_step(line);
+        }
+        self.replay_step_count = self.steps.len() - recorded_step_count;
+
+        let needed_fault = findings
+            .needed_lines()
+            .rfind(|line| !is_repair(self.story, *line));
+        let needed_step = needed_fault.map(|line| self.find_or_add_step(line).line);
+        let Some(recorded_cause) = self.blamed_line else {
+            self.blamed_line = needed_step;
+            return;
+        };
+        self.blamed_line = match findings.necessity_of(recorded_cause) {
+            Some(Necessity::Needed) | None => Some(recorded_cause),
+            Some(Necessity::Replaceable) => needed_step.or(Some(recorded_cause)),
+            Some(Necessity::Harmless) => needed_step,
+        };
+    }
+
     /// Returns the causes of a line that the Story still has, the main one first.
     fn direct_causes(&self, line: usize) -> impl Iterator<Item = usize> + use<'a> {
         let story = self.story;
@@ -289,7 +328,7 @@ impl<'a> CauseChain<'a> {
         self.add_step(line);
 
         // A command has no cause. The first one that is reached gets the blame.
-        if self.is_command(line) {
+        if is_command(self.story, line) {
             if is_new && self.blamed_line.is_none() {
                 self.blamed_line = Some(line);
             }
@@ -315,23 +354,26 @@ impl<'a> CauseChain<'a> {
         self.add_step(deciding_line);
         let mut steps = std::mem::take(&mut self.steps);
 
-        // Keep the outcome, its deciding step and the blamed command, then other commands and
-        // failed servers. The sort is stable, so among the rest, the steps that were found first
+        // Keep the outcome, its deciding step and the blamed and needed commands, then other commands
+        // and failed servers. The sort is stable, so among the rest, the steps that were found first
         // stay.
         let key_lines = [Some(last_line), Some(deciding_line), self.blamed_line];
         steps.sort_by_key(|step| {
-            let is_key_step = step.is_essential || key_lines.contains(&Some(step.line));
+            let is_key_step = step.is_essential
+                || key_lines.contains(&Some(step.line))
+                || self.findings.is_needed(step.line);
             let is_failure = self.story.line_facts(step.line).event == StoryEvent::Failed;
-            let is_important = is_failure || self.is_command(step.line);
+            let is_important = is_failure || is_command(self.story, step.line);
             (!is_key_step, !is_important)
         });
 
         let is_violation = self.story[last_line].mark == Some(Mark::Violation);
-        steps.truncate(if is_violation {
+        let usual_limit = if is_violation {
             VIOLATION_STEPS_MAX
         } else {
             STEPS_MAX
-        });
+        };
+        steps.truncate(usual_limit + self.replay_step_count);
 
         steps.sort_by_key(|step| step.line);
         let steps = steps.into_iter().map(|step| self.format_step(step)).collect();
@@ -376,7 +418,7 @@ impl<'a> CauseChain<'a> {
 
     /// Returns the wordings for a narrow pane. Only a row of user actions and a step-down have any.
     fn format_short_texts(&self, line: usize) -> Wordings {
-        if self.is_command(line)
+        if is_command(self.story, line)
             && let Some(row) = self.row_containing(line)
             && matches!(row.latest_content(), RowContent::Actions(_))
         {
@@ -388,7 +430,7 @@ impl<'a> CauseChain<'a> {
 
     /// Returns the first source that a line cites for its rule, e.g. `§5.2`. A command has none.
     fn first_cited_section(&self, line: usize) -> &str {
-        if self.is_command(line) {
+        if is_command(self.story, line) {
             return "";
         }
 
@@ -403,7 +445,7 @@ impl<'a> CauseChain<'a> {
         let names = self.story.names();
 
         // A command that has a row to itself reads like that row.
-        if self.is_command(line)
+        if is_command(self.story, line)
             && let Some(row) = self.row_containing(line)
             && (row.first_line_index == line || matches!(row.latest_content(), RowContent::Actions(_)))
         {
@@ -463,6 +505,14 @@ fn is_step_down(story: &Story, line: usize) -> bool {
         servers.any(|server| Some(server.id) == story[line].node && server.role == role)
     };
     has_role(line.saturating_sub(1), LifelineRole::Leader) && has_role(line, LifelineRole::Follower)
+}
+
+/// True if the line is a user's action, such as a crash, or a client's request.
+pub(super) fn is_command(story: &Story, line: usize) -> bool {
+    matches!(
+        story.line_facts(line).event,
+        StoryEvent::Action(_) | StoryEvent::Request { .. }
+    )
 }
 
 fn is_user_action(story: &Story, line: usize) -> bool {

@@ -1,9 +1,10 @@
 //! Explains why an election has begun, and why it has a winner or none.
 
 use raft_consensus::Rule;
+use raft_simulator::explain::phrases::join_with_and;
 use raft_simulator::explain::story::{ElectionSummary, StoryRow};
 use raft_simulator::explain::{
-    ClusterOutlook, ElectionFailure, ElectionFailureKind, FaultKind, NoLeaderReason, StoryEvent,
+    ClusterOutlook, ElectionFailure, ElectionFailureKind, NoLeaderReason, StoryEvent,
 };
 use raft_simulator::playground::{RoleView, ServerNames};
 
@@ -149,20 +150,45 @@ fn add_election_faults_and_get_verdict(
             "There is no winner, because {}.",
             failure.format_reason(names)
         )),
-        ElectionFailureKind::Split => {
-            let mut objection = "";
-            if let Some(equal_timeouts) = campaign.faults.find_active(&FaultKind::EqualTimeouts) {
-                chain.add_cause(equal_timeouts.origin);
-                objection = ", but here all are equal";
-            }
-            Some(format!(
-                "Raft relies on random timeouts to break such a tie (§5.2){objection}."
-            ))
-        }
+        ElectionFailureKind::Split => Some(add_causes_of_tie_and_get_verdict(chain, election, campaign_line)),
         ElectionFailureKind::ShortTimeout(_) | ElectionFailureKind::SlowNetwork => {
             Some("A timeout must be much longer than a round trip (§5.6).".to_owned())
         }
         _ => None,
+    }
+}
+
+/// Adds the commands that have given the candidates of a tie the same timeouts. Returns e.g.
+/// `Raft relies on random timeouts to break such a tie (§5.2), but those of S1 and S3 are equal: 200 ms.`
+fn add_causes_of_tie_and_get_verdict(
+    chain: &mut CauseChain<'_>,
+    election: &ElectionSummary,
+    campaign_line: usize,
+) -> String {
+    let principle = "Raft relies on random timeouts to break such a tie (§5.2)";
+    let campaign = chain.story.line_facts(campaign_line);
+    let Some(similar) = campaign
+        .faults
+        .find_similar_timeouts(election.candidates.keys().copied())
+    else {
+        return format!("{principle}.");
+    };
+    chain.add_causes(similar.origins);
+
+    let names = chain.story.names();
+    let timeouts = if similar.servers.len() == campaign.lifelines.len() {
+        "here all".to_owned()
+    } else {
+        format!(
+            "those of {}",
+            join_with_and(similar.servers.iter().map(|id| names.of(*id)))
+        )
+    };
+    let [min_ms, max_ms] = [similar.range.min(), similar.range.max()].map(|timeout| timeout.as_millis());
+    if min_ms == max_ms {
+        format!("{principle}, but {timeouts} are equal: {min_ms} ms.")
+    } else {
+        format!("{principle}, but {timeouts} are too close: {min_ms}–{max_ms} ms.")
     }
 }
 

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use raft_consensus::Rule;
-use raft_consensus::types::{LogPosition, NodeId};
+use raft_consensus::types::NodeId;
 use raft_simulator::explain::story::{ElectionWinner, RequestStatus, TrackedRequest};
 use raft_simulator::explain::{
     ConsistencyCheckResult, EventReason, FaultKind, LabelledLogEntry, RequestAnswer, ServerDecision,
@@ -12,10 +12,12 @@ use raft_simulator::explain::{
 use raft_simulator::playground::Mark;
 
 use super::chain::CauseChain;
+use super::entries::find_commit_of_entry;
+use super::join_sentences;
 use super::pending::find_end_of_leadership;
+use super::premises::{BrokenPremises, voids_guarantees};
 use super::requests::{SEARCH_LIMIT, is_retried};
 use super::subject::election_wins_before;
-use crate::cluster::story::Story;
 
 /// The most faults that are named for one moment at which a leader has lacked a majority.
 const MAX_BLOCKING_FAULTS: usize = 2;
@@ -32,30 +34,35 @@ pub(super) fn add_lost_entry_steps_and_get_verdict(
     let facts = story.line_facts(deciding_line);
 
     // Only a broken rule or a lost disk can lose a confirmed write.
-    let unsafe_faults: Vec<_> = facts
-        .faults
-        .active_faults()
-        .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_) | FaultKind::LostDisk(_)))
-        .collect();
-    if matches!(request.answer, Some(RequestAnswer::Done(_))) {
-        chain.add_causes(unsafe_faults.iter().filter_map(|fault| fault.origin));
-    }
+    let is_confirmed = matches!(request.answer, Some(RequestAnswer::Done(_)));
+    let premises = BrokenPremises::find(chain, deciding_line, |_| is_confirmed);
+    premises.add_steps(chain, Some(entry.position), None);
 
-    if facts.vanished_entries.contains(&entry.position) {
+    let fate = if facts.vanished_entries.contains(&entry.position) {
         add_vanished_entry_steps(chain, request, entry, deciding_line);
-        return Some("No log has it any more, and no message carries it.".to_owned());
-    }
-
-    add_overruled_entry_steps(chain, request, entry, deciding_line);
-    if request.status() != RequestStatus::Doomed {
-        return None;
-    }
-    let outcome = if unsafe_faults.is_empty() {
-        ", and will replace it"
+        Some("No log has it any more, and no message carries it.")
     } else {
-        ""
+        add_overruled_entry_steps(chain, request, entry, deciding_line);
+
+        // A second cluster has its own log, and replaces nothing in that of the voters.
+        let is_overruled_by_voter = premises.find_second_cluster(story, deciding_line).is_none();
+        let is_raft_intact = !facts.faults.active_faults().any(voids_guarantees);
+        match request.status() {
+            RequestStatus::Doomed if is_raft_intact => {
+                Some("The log of the new leader lacks it, and will replace it.")
+            }
+            RequestStatus::Doomed if is_overruled_by_voter => Some("The log of the new leader lacks it."),
+            _ => None,
+        }
     };
-    Some(format!("The log of the new leader lacks it{outcome}."))
+
+    // Raft promises nothing for a write without a confirmation, so no assumption has failed.
+    let lost_disks = if is_confirmed {
+        premises.describe_lost_disks(story, deciding_line)
+    } else {
+        None
+    };
+    join_sentences([fate.map(str::to_owned), lost_disks])
 }
 
 /// Adds the steps of an entry whose last copy has gone at `last_line`, before any commit has
@@ -188,11 +195,12 @@ fn add_overruled_entry_steps(
         && !is_retried(story, request)
     {
         let leader = story.names().of(leader);
-        let fate = match commit_line {
-            Some(_) => "is lost, although it was committed",
-            None => "can never be committed",
+        // A committed entry is not lost at this step, because a voter can still have it.
+        let consequence = match commit_line {
+            Some(_) => format!("which conflicts with the committed {}", entry.name),
+            None => format!("so {} can never be committed", entry.name),
         };
-        let text = format!("{leader} commits an entry of its own, so {} {fate}", entry.name);
+        let text = format!("{leader} commits an entry of its own, {consequence}");
         chain.add_step_with_text(doom_line, text);
     }
     add_deletion(chain, entry, deciding_line);
@@ -212,17 +220,6 @@ fn add_overruled_entry_steps(
         }
         chain.add_causes_of_line(deciding_line);
     }
-}
-
-/// Returns the first of `lines` at which a leader commits an entry.
-pub(super) fn find_commit_of_entry(
-    story: &Story,
-    position: LogPosition,
-    mut lines: Range<usize>,
-) -> Option<usize> {
-    lines.find(|line| {
-        story[*line].mark == Some(Mark::Commit) && story.line_facts(*line).event.concerns_entry(position)
-    })
 }
 
 /// Adds the win of a server that lacks `entry`, e.g. `S3 wins term 2 without x=1`.

@@ -1,18 +1,19 @@
 //! Explains what a client's request waits for.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 use raft_consensus::Rule;
-use raft_consensus::types::{NodeId, VirtualTime};
+use raft_consensus::quorum::Threshold;
+use raft_consensus::types::VirtualTime;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::explain::story::{StoryRow, TrackedRequest};
 use raft_simulator::explain::{
-    ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
-    StoryEvent, StoryLineId, WaitReason, WaitReasonKind,
+    ClusterOutlook, FaultKind, LifelineRole, LifelineServerState, ReplicationDelayReason, StoryEvent,
+    StoryLineId, WaitReason, WaitReasonKind,
 };
 
 use super::chain::{CauseChain, id_of_line};
+use super::entries::find_holders_and_last_change;
 use super::requests::{entry_term, find_request_steps, find_stalling_faults, has_won_later_term};
 use super::subject::election_wins_before;
 use crate::cluster::story::Story;
@@ -112,8 +113,12 @@ fn add_missing_majority(
             if let Some(line) = (append_line..passed_lines).rfind(is_withholding) {
                 return chain.set_deciding_step(line);
             }
+            let needed_copies = match request.threshold {
+                Threshold::Majority => "a majority",
+                Threshold::Half => "enough of them",
+            };
             format!(
-                "{} has {copies}, but no leader has counted a majority",
+                "{} has {copies}, but no leader has counted {needed_copies}",
                 entry.name
             )
         }
@@ -133,41 +138,13 @@ fn add_missing_majority(
     }
 
     chain.add_deciding_step(last_change_line, text);
-    chain.cite_rule(
-        "A leader commits an entry only when a majority of the voters has acknowledged it.",
-        "§5.3",
-    );
-}
-
-/// Returns the servers that have an entry on disk after `lines`, and the last line that has changed
-/// them. `lines` begins with the line that has appended the entry.
-pub(super) fn find_holders_and_last_change(
-    story: &Story,
-    entry: &LabelledLogEntry,
-    lines: Range<usize>,
-) -> (BTreeSet<NodeId>, usize) {
-    let mut holders = BTreeSet::new();
-    let mut last_change_line = lines.start;
-
-    for line in lines {
-        let has_changed = match (&story.line_facts(line).event, story[line].node) {
-            (
-                StoryEvent::Saved { entries, .. }
-                | StoryEvent::Started {
-                    unsynced: entries, ..
-                },
-                Some(server),
-            ) => entries.contains(entry.position) && holders.insert(server),
-            (StoryEvent::Deleted(entries), Some(server)) => {
-                entries.contains(entry.position) && holders.remove(&server)
-            }
-            _ => false,
-        };
-        if has_changed {
-            last_change_line = line;
+    let rule = match request.threshold {
+        Threshold::Majority => {
+            "A leader commits an entry only when a majority of the voters has acknowledged it."
         }
-    }
-    (holders, last_change_line)
+        Threshold::Half => "The rule majority is off, so half of the voters are enough to commit an entry.",
+    };
+    chain.cite_rule(rule, "§5.3");
 }
 
 /// Returns e.g. `A rule is off, so learners count as voters: S6.`, and adds the command that
@@ -207,7 +184,10 @@ fn format_pending_verdict(
     );
     let is_joint_consensus = request.members.as_ref().is_some_and(|members| members.is_joint());
     if is_joint_consensus && matches!(wait_kind, WaitReasonKind::OutOfReach(..)) {
-        verdict.push_str(" It needs a majority of the old voters and of the new ones.");
+        verdict.push_str(match request.threshold {
+            Threshold::Majority => " It needs a majority of the old voters and of the new ones.",
+            Threshold::Half => " It needs half of the old voters and half of the new ones.",
+        });
     }
     verdict
 }

@@ -1,21 +1,28 @@
 //! Explains why a follower was behind, and how its leader has repaired its log.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::{LogRepairSummary, StoryRow};
+use raft_simulator::explain::{LabelledEntryRange, StoryEvent};
 use raft_simulator::playground::Made;
 
 use super::chain::CauseChain;
-use super::subject;
+use super::entries::find_commit_of_entry;
+use super::premises::BrokenPremises;
+use super::{join_sentences, subject};
 
-/// Adds the steps in which a leader brings a follower's log up to date, and their causes.
-pub(super) fn add_log_repair_steps(
+/// Adds the steps in which a leader brings a follower's log up to date, and their causes. Returns
+/// a verdict if the follower has deleted a committed entry.
+pub(super) fn add_log_repair_steps_and_get_verdict(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     repair: &LogRepairSummary,
     passed_lines: usize,
-) {
+) -> Option<String> {
     let story = chain.story;
+    let deciding_line = row.deciding_line_index(passed_lines);
+
+    // This comes first, so that the broken rule or the lost disk gets the blame.
+    let verdict = explain_deletion_of_committed_entry(chain, &repair.deleted, deciding_line);
     chain.add_causes_of_line(row.first_line_index);
 
     let has_deleted_entries = !repair.deleted.labelled_entries.is_empty();
@@ -26,13 +33,45 @@ pub(super) fn add_log_repair_steps(
     }
 
     chain.add_step_with_causes(row.first_line_index);
-    chain.add_step_with_causes(row.deciding_line_index(passed_lines));
+    chain.add_step_with_causes(deciding_line);
 
     // Without a deletion or a snapshot, the first step says what the follower lacks.
     if !has_deleted_entries {
         chain.set_deciding_step(row.first_line_index);
     }
     add_snapshot_steps(chain, row, repair.follower, passed_lines);
+    verdict
+}
+
+/// If a leader had committed one of the `deleted` entries, adds that commit and whatever has undone
+/// it. Returns e.g. `No server should delete x=2, because it was committed.`
+fn explain_deletion_of_committed_entry(
+    chain: &mut CauseChain<'_>,
+    deleted: &LabelledEntryRange,
+    deletion_line: usize,
+) -> Option<String> {
+    // A user cares more about a client's command than about a no-op.
+    let story = chain.story;
+    let (entry, commit_line) = deleted
+        .labelled_entries
+        .iter()
+        .filter_map(|entry| {
+            Some((
+                entry,
+                find_commit_of_entry(story, entry.position, 0..deletion_line)?,
+            ))
+        })
+        .min_by_key(|(entry, _)| entry.is_noop)?;
+
+    let premises = BrokenPremises::find(chain, deletion_line, |_| true);
+    premises.add_steps(chain, Some(entry.position), None);
+    chain.mark_step_essential(commit_line);
+
+    let harm = format!(
+        "No server should delete {}, because it was committed.",
+        entry.name
+    );
+    join_sentences([Some(harm), premises.describe_lost_disks(story, deletion_line)])
 }
 
 /// If a repair has used a snapshot, adds its steps: the leader takes the snapshot and sends it, and

@@ -11,6 +11,7 @@ use raft_simulator::explain::{
 };
 
 use super::chain::CauseChain;
+use super::stale::ReadRisk;
 use super::subject::election_wins_before;
 use super::{USUAL_COMMIT_TIME, lost, pending};
 use crate::cluster::story::Story;
@@ -156,6 +157,12 @@ fn add_successful_request_steps(
     }
 
     chain.add_step(deciding_line);
+
+    // The rule of the answer would promise what a local read does not.
+    if matches!(request.content, RequestContent::Read(_, ReadWay::Local)) {
+        chain.set_deciding_step(deciding_line);
+        chain.cite_rule(ReadRisk::Local.sentence(), "§8");
+    }
 }
 
 /// Returns the lines of a row before `end_line` in which a server works on a request that has no

@@ -1,6 +1,7 @@
 //! Explains a stale read: one that has missed an acknowledged write.
 
 use raft_consensus::ReadWay;
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::Term;
 use raft_simulator::explain::story::TrackedRequest;
 use raft_simulator::explain::{FaultKind, RequestAnswer, RequestContent, StoryEvent};
@@ -8,6 +9,42 @@ use raft_simulator::explain::{FaultKind, RequestAnswer, RequestContent, StoryEve
 use super::chain::CauseChain;
 use super::subject::election_wins_before;
 use crate::cluster::story::Story;
+
+/// A way of reading that can be stale although every rule is kept.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ReadRisk {
+    Local,
+    /// A read by lease, while a clock drifts.
+    LeaseWithDrift,
+    /// A read by lease with true clocks. Changed timeouts can still let an election come too early.
+    Lease,
+}
+
+impl ReadRisk {
+    /// Returns the sentence that says what such a read relies on.
+    pub(crate) const fn sentence(self) -> &'static str {
+        match self {
+            Self::Local => "A local read doesn't ask the leader, so it can be stale.",
+            Self::LeaseWithDrift => "A lease assumes that all clocks run at nearly the same speed.",
+            Self::Lease => "A lease assumes that no other leader is elected before it ends.",
+        }
+    }
+}
+
+/// Returns the risk that the stale read at `violation_line` has taken, or `None` for a safe way of reading.
+pub(super) fn find_read_risk(story: &Story, violation_line: usize) -> Option<ReadRisk> {
+    let (_, read) = find_offending_read(story, violation_line)?;
+    let mut faults = story.line_facts(violation_line).faults.active_faults();
+    let has_drift =
+        faults.any(|fault| matches!(fault.kind, FaultKind::FastClock(_) | FaultKind::SlowClock(_)));
+
+    match read.content {
+        RequestContent::Read(_, ReadWay::Local) => Some(ReadRisk::Local),
+        RequestContent::Read(_, ReadWay::Lease) if has_drift => Some(ReadRisk::LeaseWithDrift),
+        RequestContent::Read(_, ReadWay::Lease) => Some(ReadRisk::Lease),
+        _ => None,
+    }
+}
 
 /// Adds the steps that have led to the stale read reported in `violation_line`. Adds nothing if
 /// that read has no row in the Story.
@@ -29,7 +66,11 @@ pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: u
         story[line].node == Some(server) && story.line_facts(line).event == StoryEvent::RequestStep(None)
     });
     if matches!(read.content, RequestContent::Read(_, ReadWay::Local)) {
-        let step_line = chain.add_command_with_effect(request_line, "skips the check with a majority");
+        let effect = match story.line_facts(request_line).faults.threshold() {
+            Threshold::Majority => "skips the check with a majority",
+            Threshold::Half => "skips the check with other voters",
+        };
+        let step_line = chain.add_command_with_effect(request_line, effect);
         chain.set_deciding_step(step_line);
     } else {
         chain.set_deciding_step(leadership_check_line.unwrap_or(answer_line));

@@ -4,36 +4,147 @@
 //! A broken rule does harm only in an *episode*: from the first vote of a term with two leaders,
 //! or from the write that gets lost. The chain begins with the steps of that episode and their
 //! causes. Then it adds the faults of the episode that affect the servers of these steps, or their
-//! messages. That includes each fault that the harm needed, which a test checks by replaying the
-//! run without each of them.
+//! messages. Replays then remove the faults that the harm did not need.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{LogPosition, NodeId, Term};
+use raft_play_files::teaching::possible;
 use raft_simulator::check::Property;
 use raft_simulator::explain::phrases::join_with_and;
 use raft_simulator::explain::{
-    AppendPurpose, ExplainedViolation, FaultKind, LabelledLogEntry, LifelineRole, RequestContent, StoryEvent,
-    StoryLineId, UnsafeStep,
+    AppendPurpose, ExplainedViolation, FaultKind, InjectedFault, LabelledLogEntry, LifelineRole,
+    RequestContent, StoryEvent, UnsafeStep,
 };
 use raft_simulator::playground::{Command, Mark, Switch};
 
-use super::chain::CauseChain;
-use super::lost::{add_power_cuts_erasing_entry, find_commit_of_entry};
-use super::pending::find_holders_and_last_change;
+use super::chain::{CauseChain, id_of_line};
+use super::entries::{find_append_of_entry, find_commit_of_entry};
+use super::join_sentences;
+use super::lost::add_power_cuts_erasing_entry;
+use super::premises::{BrokenPremises, voids_guarantees};
 use super::requests::{add_execution_steps, find_earlier_tries};
-use super::stale;
+use super::stale::{self, ReadRisk};
 use crate::cluster::story::Story;
 
-/// Adds the steps that have led to a violation. Returns a verdict if one of its faults is older
-/// than the Story, e.g. `The run began without one-vote-per-term.`
+/// Adds the steps that have led to a violation. Returns a verdict that names each broken assumption,
+/// and each fault that is older than the Story, e.g. `The run began without one-vote-per-term.`
 pub(super) fn add_violation_steps_and_get_verdict(
+    chain: &mut CauseChain<'_>,
+    recorded: &ExplainedViolation,
+    violation_line: usize,
+) -> Option<String> {
+    let story = chain.story;
+    let is_stale_read = recorded.property == Some(Property::ReadsSeeAcknowledged);
+    let read_risk = if is_stale_read {
+        stale::find_read_risk(story, violation_line)
+    } else {
+        None
+    };
+    let premises = find_broken_premises(chain, recorded, violation_line, read_risk);
+    let violation = &correct_blamed_rule(recorded, &premises);
+    add_harm_steps(chain, violation, violation_line, &premises);
+
+    // A side effect needs only its rule. A mistake of a program or a state machine needs no fault.
+    let mut initial_faults = BTreeSet::new();
+    if !violation.is_side_effect && (is_stale_read || !premises.is_empty()) {
+        initial_faults = add_faults_of_episode(chain, violation_line);
+    }
+
+    // An unneeded command stays only as the recorded cause of another step. An unneeded rule or disk
+    // would seem to be the culprit, so it never stays.
+    chain.remove_unneeded_commands(|_| true);
+    chain.add_all_root_causes();
+    chain.remove_unneeded_commands(|line| begins_broken_premise(story, line));
+
+    let is_start_to_blame = has_impossible_start(story) && premises.is_empty() && read_risk.is_none();
+    let read_assumption = match read_risk {
+        Some(risk) if risk == ReadRisk::Local || premises.is_empty() => Some(risk.sentence()),
+        Some(_) | None => None,
+    };
+    join_sentences([
+        is_initial_violation(story, violation_line)
+            .then(|| "The cluster was opened in this state.".to_owned()),
+        read_assumption.map(str::to_owned),
+        premises.describe_lost_disks(story, violation_line),
+        describe_initial_faults(violation, &premises, initial_faults),
+        is_start_to_blame.then(|| possible::CAUSE.to_owned()),
+    ])
+}
+
+fn has_impossible_start(story: &Story) -> bool {
+    story.initial_facts.is_some_and(|facts| facts.is_impossible)
+}
+
+/// True if the cluster already had the violation at a line when it was opened.
+fn is_initial_violation(story: &Story, violation_line: usize) -> bool {
+    story[..violation_line]
+        .iter()
+        .all(|line| line.mark == Some(Mark::Violation))
+}
+
+/// Returns the disabled rules and the lost disks that are to blame for a violation.
+fn find_broken_premises(
+    chain: &CauseChain<'_>,
+    violation: &ExplainedViolation,
+    violation_line: usize,
+    read_risk: Option<ReadRisk>,
+) -> BrokenPremises {
+    // These violations need no other cause.
+    let is_typed_in = has_impossible_start(chain.story) && is_initial_violation(chain.story, violation_line);
+    let is_program_failure = violation.property == Some(Property::ProgramAnswers);
+    if is_typed_in || is_program_failure || read_risk == Some(ReadRisk::Local) {
+        return BrokenPremises::find(chain, violation_line, |_| false);
+    }
+
+    // The narrator blames a single rule unless it is unrelated. Of several, it may know none.
+    let faults = &chain.story.line_facts(violation_line).faults;
+    let is_rule = |fault: &&InjectedFault| matches!(fault.kind, FaultKind::RuleOff(_));
+    let disabled_rules: Vec<_> = faults.active_faults().filter(is_rule).collect();
+    let is_recorded_cause = |fault: &InjectedFault| match (&fault.kind, violation.rule) {
+        (FaultKind::RuleOff(rule), Some(blamed)) => *rule == blamed.whole(),
+        (FaultKind::RuleOff(_), None) => disabled_rules.len() > 1 && disabled_rules.contains(&fault),
+        _ => fault
+            .origin
+            .is_some_and(|line| violation.lost_disks.contains(&line)),
+    };
+    let premises = BrokenPremises::find(chain, violation_line, is_recorded_cause);
+
+    // Raft is safe, so if nothing else explains the violation, whatever was broken does.
+    if premises.is_empty() && read_risk != Some(ReadRisk::LeaseWithDrift) {
+        return BrokenPremises::find(chain, violation_line, |_| true);
+    }
+    premises
+}
+
+/// Returns the violation with the rule that `premises` blames in place of the narrator's guess.
+fn correct_blamed_rule(recorded: &ExplainedViolation, premises: &BrokenPremises) -> ExplainedViolation {
+    let mut violation = recorded.clone();
+    let is_blamed = |guess: Rule| premises.rules.iter().any(|(rule, _)| *rule == guess.whole());
+    if recorded.rule.is_some_and(is_blamed) {
+        return violation;
+    }
+
+    // The step of an innocent rule is unrelated. But a lost disk can cause a second vote, too.
+    violation.rule = premises.sole_rule();
+    let is_second_vote = matches!(recorded.unsafe_step, Some(UnsafeStep::TwoVotes { .. }));
+    if recorded.rule.is_some() && !is_second_vote {
+        violation.unsafe_step = None;
+        violation.line = None;
+    }
+    violation
+}
+
+/// Adds the violation, the commands that have made it possible, and the steps in which they have
+/// done harm.
+fn add_harm_steps(
     chain: &mut CauseChain<'_>,
     violation: &ExplainedViolation,
     violation_line: usize,
-) -> Option<String> {
+    premises: &BrokenPremises,
+) {
     // The title already names the guarantee, so the step only gives the detail.
     if violation.detail.is_empty() {
         chain.add_step(violation_line);
@@ -43,14 +154,21 @@ pub(super) fn add_violation_steps_and_get_verdict(
     chain.mark_step_essential(violation_line);
     chain.set_deciding_step(violation_line);
 
+    // The premises are the first commands, so one of them gets the blame.
     add_unsafe_step(chain, violation);
+    let harmed_entry = violation.disputed_entries.first().copied();
+    let disk_loss_line = premises.add_steps(chain, harmed_entry, violation.unsafe_step.as_ref());
     chain.add_causes_of_line(violation_line);
 
     // Each of these can find a step that has decided more.
     add_votes(chain, violation, violation_line);
     add_disputed_entries(chain, violation, violation_line);
     add_unchecked_commit(chain, violation, violation_line);
-    add_lost_disks(chain, violation);
+    if violation.rule.is_none()
+        && let Some(line) = disk_loss_line
+    {
+        chain.set_deciding_step(line);
+    }
     match violation.property {
         Some(Property::ReadsSeeAcknowledged) => stale::add_stale_read_steps(chain, violation_line),
         Some(Property::ExactlyOnce | Property::RefusedHasNoEffect | Property::ClientsSeeOneLog) => {
@@ -63,65 +181,34 @@ pub(super) fn add_violation_steps_and_get_verdict(
         add_precondition_of_rule(chain, rule.whole(), violation_line);
         chain.cite_disabled_rule(rule);
     }
+}
 
-    let initial_rules = add_disabled_rules(chain, violation, violation_line);
+/// True if the command at a line switches a rule off, or replaces a disk.
+fn begins_broken_premise(story: &Story, line: usize) -> bool {
+    let mut faults = story.line_facts(line).faults.active_faults();
+    faults.any(|fault| fault.origin == Some(id_of_line(story, line)) && voids_guarantees(fault))
+}
 
-    // A side effect needs only its rule. A mistake of a program or a state machine needs no fault.
-    let is_stale_read = violation.property == Some(Property::ReadsSeeAcknowledged);
-    let is_rule_off =
-        violation.rule.is_some() || list_disabled_rules(chain.story, violation_line).next().is_some();
-    let is_disk_lost = chain
-        .story
-        .line_facts(violation_line)
-        .faults
-        .list_lost_disks()
-        .next()
-        .is_some();
-    let mut initial_faults = BTreeSet::new();
-    if !violation.is_side_effect && (is_rule_off || is_stale_read || is_disk_lost) {
-        initial_faults = add_faults_of_episode(chain, violation_line);
-    }
-    chain.add_all_root_causes();
+/// Names the blamed rules that were off before the Story began, and the other `faults` of that age.
+fn describe_initial_faults(
+    violation: &ExplainedViolation,
+    premises: &BrokenPremises,
+    faults: BTreeSet<&'static str>,
+) -> Option<String> {
+    // Only the blamed rule knows which of its parts is off.
+    let initial_rules = premises.rules.iter().filter(|(_, line)| line.is_none());
+    let rules = initial_rules.map(|&(rule, _)| match violation.rule {
+        Some(part) if part.whole() == rule => part.word(),
+        _ => rule.word(),
+    });
 
-    let [rules, faults] = [initial_rules, initial_faults].map(join_with_and);
+    let [rules, faults] = [rules.collect(), faults].map(join_with_and);
     match (rules.is_empty(), faults.is_empty()) {
         (true, true) => None,
         (false, true) => Some(format!("The run began without {rules}.")),
         (true, false) => Some(format!("The run began with {faults}.")),
         (false, false) => Some(format!("The run began without {rules}, and with {faults}.")),
     }
-}
-
-/// Returns the rules that are off at a line, each with the line that has switched it off.
-fn list_disabled_rules(story: &Story, line: usize) -> impl Iterator<Item = (Rule, Option<StoryLineId>)> {
-    let faults = story.line_facts(line).faults.active_faults();
-    faults.filter_map(|fault| match fault.kind {
-        FaultKind::RuleOff(rule) => Some((rule, fault.origin)),
-        _ => None,
-    })
-}
-
-/// Adds the commands that have switched off the blamed rule, or else all of several rules. Returns
-/// the names of those that were off before the Story began.
-fn add_disabled_rules(
-    chain: &mut CauseChain<'_>,
-    violation: &ExplainedViolation,
-    violation_line: usize,
-) -> BTreeSet<&'static str> {
-    let mut rules: Vec<_> = list_disabled_rules(chain.story, violation_line).collect();
-    match violation.rule {
-        Some(blamed) => rules.retain(|(rule, _)| *rule == blamed.whole()),
-        // A single rule is blamed unless it is unrelated.
-        None if rules.len() == 1 => rules.clear(),
-        None => {}
-    }
-    chain.add_causes(rules.iter().filter_map(|(_, origin)| *origin));
-
-    // Only the blamed rule knows which of its parts is off.
-    let initial_rules = rules.into_iter().filter(|(_, origin)| origin.is_none());
-    initial_rules
-        .map(|(rule, _)| violation.rule.unwrap_or(rule).word())
-        .collect()
 }
 
 /// Returns the first line of the episode that the steps so far describe.
@@ -346,36 +433,6 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
     }
 }
 
-/// Adds the commands by which servers have lost their disks, each with what it has erased. The last one
-/// decides, unless a rule is to blame.
-fn add_lost_disks(chain: &mut CauseChain<'_>, violation: &ExplainedViolation) {
-    let story = chain.story;
-    for &line_id in &violation.lost_disks {
-        let Some(line) = chain.find_line(Some(line_id)) else {
-            continue;
-        };
-
-        let erased_entry = violation.disputed_entries.first().and_then(|position| {
-            let (append_line, entry, _) = find_append_of_entry(story, *position, line)?;
-            let (holders, _) = find_holders_and_last_change(story, entry, append_line..line);
-            holders.contains(&story[line].node?).then_some(entry)
-        });
-        let effect = match (&violation.unsafe_step, erased_entry) {
-            (Some(UnsafeStep::TwoVotes { voter, term, .. }), _) if story[line].node == Some(*voter) => {
-                format!("erases its vote in term {term}")
-            }
-            (_, Some(entry)) => format!("erases its copy of {}", entry.name),
-            (_, None) => "makes it forget what it had saved".to_owned(),
-        };
-
-        let step_line = chain.add_command_with_effect(line, &effect);
-        chain.mark_step_essential(step_line);
-        if violation.rule.is_none() {
-            chain.set_deciding_step(step_line);
-        }
-    }
-}
-
 /// Adds the step in which a follower commits a wrong entry, because it has not compared its log with
 /// that of its leader.
 fn add_unchecked_commit(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
@@ -423,22 +480,6 @@ fn add_origin_of_entry<'a>(
     };
     chain.add_step(find_last_event(story, 0..append_line, is_origin).unwrap_or(append_line));
     Some((append_line, entry))
-}
-
-/// Returns the line before `end_line` at which a leader has appended an entry, with the entry and its purpose.
-fn find_append_of_entry(
-    story: &Story,
-    position: LogPosition,
-    end_line: usize,
-) -> Option<(usize, &LabelledLogEntry, AppendPurpose)> {
-    (0..end_line)
-        .rev()
-        .find_map(|line| match &story.line_facts(line).event {
-            StoryEvent::Appended { entry, purpose, .. } if entry.position == position => {
-                Some((line, entry, *purpose))
-            }
-            _ => None,
-        })
 }
 
 /// Adds the last write before a violation. If it is a retry, adds its earlier tries, too.

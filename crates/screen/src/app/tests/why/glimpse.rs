@@ -36,12 +36,12 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
             );
 
             for (width, height) in [(80, 24), (120, 36)] {
-                // The chain of a joint configuration takes the room of the cards, so the logs show the servers.
-                let has_cards = lines != JOINT || width > 80;
+                // A long chain can take the room of the cards. Then the logs show the servers.
+                let has_cards = ![JOINT, STALE].contains(&lines) || width > 80;
                 let signs: &[&str] = if has_cards {
                     &["─", "━"]
                 } else {
-                    &["●", "★", "✗"]
+                    &["─", "━", "●", "★", "✗"]
                 };
 
                 let picture = render_screen(&mut keyboard, width, height);

@@ -238,7 +238,7 @@ fn a_lost_write_that_was_committed_is_not_called_impossible_to_commit() {
     let script =
         "break up-to-date-check; isolate 2; write x=1; wait 100ms; heal; elect 2; wait 300ms; wait 300ms";
     let chain = explain_row(play(5, 42, script), "x=1");
-    assert_says(&chain, "x=1 is lost, although it was committed");
+    assert_says(&chain, "which conflicts with the committed x=1");
     assert_omits(&chain, "never");
 }
 

@@ -3,6 +3,8 @@
 //! The test replays a run without one of its faults at a time. If the harm is gone, the fault was
 //! needed. A rule that was off before the Story began is restored at the start instead.
 
+mod random_runs;
+
 use std::time::Duration;
 
 use raft_consensus::Rule;
@@ -55,37 +57,46 @@ impl Run {
         (run, keyboard)
     }
 
-    /// Replays the run. `repair` comes before all commands, and the one at `left_out` is skipped.
-    fn replay(&self, repair: Option<&Command>, left_out: Option<usize>) -> (Story, ClusterView) {
+    /// Replays the run. `repair` comes before all commands, and those at the indices `left_out` are
+    /// skipped.
+    fn replay(&self, repair: Option<&Command>, left_out: &[usize]) -> (Story, ClusterView) {
+        let end = self.commands.last().map_or(self.start.now, |timed| timed.at);
+        self.replay_until(end.after(AFTERMATH), repair, left_out)
+    }
+
+    fn replay_until(
+        &self,
+        end: VirtualTime,
+        repair: Option<&Command>,
+        left_out: &[usize],
+    ) -> (Story, ClusterView) {
         let world = World::<KeyValue>::restore(self.start.clone(), HostKind::Inline, None).unwrap();
         let mut world = NarratedWorld::from_here(world);
         if let Some(repair) = repair {
             world.command(repair.clone()).unwrap();
         }
 
-        let mut end: VirtualTime = self.start.now;
         for (index, timed) in self.commands.iter().enumerate() {
             run_past_violations(&mut world, timed.at, timed.after);
-            end = timed.at;
-            if Some(index) != left_out {
+            if !left_out.contains(&index) {
                 // A command may be refused, e.g. a restart whose crash was left out.
                 let _ = world.command(timed.command.clone());
             }
         }
-        run_past_violations(&mut world, end.after(AFTERMATH), 0);
+        run_past_violations(&mut world, end, 0);
 
         let mut story = Story::new();
         story.extend_narrated(world.drain_narrated_lines());
         (story, world.snapshot())
     }
 
-    fn has_harm(&self, repair: Option<&Command>, left_out: Option<usize>) -> bool {
+    fn has_harm(&self, repair: Option<&Command>, left_out: &[usize]) -> bool {
         find_harm_row(&self.replay(repair, left_out).0).is_some()
     }
 
     /// Returns each needed fault that the chain lacks, or `None` if the run does no harm.
     fn find_unnamed_faults(&self) -> Option<Vec<String>> {
-        let (story, cluster) = self.replay(None, None);
+        let (story, cluster) = self.replay(None, &[]);
         let row = find_harm_row(&story)?;
         let explanation = RowExplanation::for_row(&story, row, story.len(), &story.outlook(&cluster));
 
@@ -114,14 +125,14 @@ impl Run {
             // The commands of one row are one step.
             let mut steps = explanation.steps.iter();
             let is_named = steps.any(|step| story.row_of_line(step.line) == story.row_of_line(line));
-            if !is_named && !self.has_harm(None, Some(index)) {
+            if !is_named && !self.has_harm(None, &[index]) {
                 unnamed_faults.push(format!("{:?}", timed.command));
             }
         }
 
         let verdict = explanation.verdict.as_deref().unwrap_or_default();
         for (repair, words) in self.list_initial_repairs() {
-            if !verdict.contains(words) && !self.has_harm(Some(&repair), None) {
+            if !verdict.contains(words) && !self.has_harm(Some(&repair), &[]) {
                 unnamed_faults.push(format!("`{words}` at the start"));
             }
         }
