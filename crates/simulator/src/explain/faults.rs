@@ -79,8 +79,6 @@ pub enum FaultKind {
     SlowClock(NodeId),
     /// Election timeouts have this range, at one server or at all. The usual range is an exception.
     ElectionTimeouts(Option<NodeId>, Span),
-    /// All election timeouts are equal.
-    EqualTimeouts,
     /// Heartbeats are rarer than usual.
     RareHeartbeats,
     /// The rule is off.
@@ -183,7 +181,6 @@ impl FaultKind {
                 "fixed timeouts",
                 range.min() == range.max() && server.is_none_or(has_server),
             ),
-            Self::EqualTimeouts => ("equal timeouts", true),
             Self::RareHeartbeats => ("rare heartbeats", true),
             Self::RuleOff(_) => return None,
         };
@@ -293,9 +290,6 @@ impl FaultHistory {
 
         if settings.election_timeout != defaults.election_timeout {
             self.begin_fault(FaultKind::ElectionTimeouts(None, settings.election_timeout), None);
-        }
-        if settings.election_timeout.min() == settings.election_timeout.max() {
-            self.begin_fault(FaultKind::EqualTimeouts, None);
         }
         if settings.heartbeat > defaults.heartbeat {
             self.begin_fault(FaultKind::RareHeartbeats, None);
@@ -586,7 +580,6 @@ impl FaultHistory {
                 self.set_fault_active(FaultKind::SlowClock(node), ppm < 0, line);
             }
             Command::ElectionTimeout { min_ms, max_ms } => {
-                self.set_fault_active(FaultKind::EqualTimeouts, min_ms == max_ms, line);
                 self.set_election_timeouts(None, min_ms, max_ms, line);
             }
             Command::ServerTimeout { node, min_ms, max_ms } => {
