@@ -70,7 +70,14 @@ fn confirms_read(frame: &Frame<'_>, leader: &NodeView) -> bool {
 
     // The claim is about the terms of now. A voter that ignores the leader's term can enter it by a timeout.
     let records = frame.play(0, Some(read), 300, |record| {
-        is_new_address(record) || matches!(record.what, TraceEvent::Node { event: Event::ElectionStarted { term, .. }, .. } if term == leader.term)
+        let enters_term = match record.what {
+            TraceEvent::Node {
+                event: Event::ElectionStarted { term, .. },
+                ..
+            } => term == leader.term,
+            _ => false,
+        };
+        enters_term || is_new_address(record)
     });
     let mut events = events_of(&records, leader.id).take_while(|own| {
         !matches!(

@@ -429,14 +429,14 @@ pub fn judge_losses(run: &mut Run, court: &mut Court) {
     run.wait(1500);
 
     for request in gone {
-        let (RequestContent::Write(text) | RequestContent::Retry(text)) = &request.content else {
+        let Some(text) = written_text(&request) else {
             continue;
         };
 
         // A retry has the same text, but an entry of its own.
         let others = run.requests().into_iter().filter(|other| other.id != request.id);
         let copies: Vec<_> = others
-            .filter(|other| matches!(&other.content, RequestContent::Write(own) | RequestContent::Retry(own) if own == text))
+            .filter(|other| written_text(other) == Some(text))
             .filter_map(|other| Some(other.entry.as_ref()?.position))
             .collect();
         let applies = |own: &Record| match &own.what {
@@ -446,6 +446,13 @@ pub fn judge_losses(run: &mut Run, court: &mut Court) {
             _ => false,
         };
         court.judge("fate", request.status(), text, !run.trace.iter().any(applies));
+    }
+}
+
+fn written_text(request: &TrackedRequest) -> Option<&String> {
+    match &request.content {
+        RequestContent::Write(text) | RequestContent::Retry(text) => Some(text),
+        _ => None,
     }
 }
 
