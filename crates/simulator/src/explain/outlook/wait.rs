@@ -47,6 +47,8 @@ pub enum WaitReasonKind {
     HeldUp(NodeId, ReplicationDelayReason),
     /// This server has forwarded it, and that message or its answer was lost or is held.
     NotForwarded(NodeId),
+    /// This leader has enough copies since a rule has changed, but has not counted them again.
+    NotRecounted(NodeId),
     /// All that it needs is under way.
     OnTheWay,
 }
@@ -239,6 +241,14 @@ impl<'a> ClusterOutlook<'a> {
             return Some(WaitReason::from_frozen_server(leader.id, self.faults()));
         }
 
+        if self.awaits_recount(leader, index) {
+            let rule_change = self.faults().list_counting_rule_changes().max().flatten();
+            return Some(WaitReason::new(
+                WaitReasonKind::NotRecounted(leader.id),
+                rule_change,
+            ));
+        }
+
         // Find where each missing acknowledgement is, and what delays it.
         let mut stages = BTreeMap::new();
         let mut holdups = BTreeMap::new();
@@ -293,10 +303,11 @@ impl<'a> ClusterOutlook<'a> {
                 ReplicationStage::Request(_) | ReplicationStage::Disk(_) | ReplicationStage::Answer(_)
             )
         };
-        if self
-            .faults()
-            .has_majority(&members, |voter| stages.get(&voter).is_none_or(is_under_way))
-        {
+        let will_acknowledge = |voter| {
+            // A joining server is a member before it exists.
+            self.cluster.node(voter).is_some() && stages.get(&voter).is_none_or(is_under_way)
+        };
+        if self.faults().has_majority(&members, will_acknowledge) {
             return Some(WaitReason::new(WaitReasonKind::OnTheWay, None));
         }
         None
