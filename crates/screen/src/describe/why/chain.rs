@@ -296,9 +296,12 @@ impl<'a> CauseChain<'a> {
         }
         self.replay_step_count = self.steps.len() - recorded_step_count;
 
-        let needed_fault = findings
+        // Prefer a fault without a stand-in. Among equals, `max_by_key` returns the latest.
+        let needed_faults = findings
             .needed_lines()
-            .rfind(|line| !is_repair(self.story, *line));
+            .filter(|line| !is_repair(self.story, *line));
+        let has_no_stand_in = |line: &usize| findings.necessity_of(*line) == Some(Necessity::Needed);
+        let needed_fault = needed_faults.max_by_key(has_no_stand_in);
         let needed_step = needed_fault.map(|line| self.find_or_add_step(line).line);
         let Some(recorded_cause) = self.blamed_line else {
             self.blamed_line = needed_step;
@@ -306,7 +309,10 @@ impl<'a> CauseChain<'a> {
         };
         self.blamed_line = match findings.necessity_of(recorded_cause) {
             Some(Necessity::Needed) | None => Some(recorded_cause),
-            Some(Necessity::Replaceable) => needed_step.or(Some(recorded_cause)),
+            Some(Necessity::Duplicated) if !needed_fault.as_ref().is_some_and(has_no_stand_in) => {
+                Some(recorded_cause)
+            }
+            Some(Necessity::Duplicated | Necessity::Replaceable) => needed_step.or(Some(recorded_cause)),
             Some(Necessity::Harmless) => needed_step,
         };
     }

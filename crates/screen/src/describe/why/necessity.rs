@@ -28,6 +28,9 @@ const CANDIDATES_MAX: usize = 12;
 pub(super) enum Necessity {
     /// Without the command, the outcome does not happen.
     Needed,
+    /// Without the command, the outcome is the same, but only because unneeded commands stand in for it.
+    /// It counts as needed.
+    Duplicated,
     /// Without the command, the outcome happens at another time or server.
     Replaceable,
     /// Without the command, the outcome is the same.
@@ -87,11 +90,12 @@ impl ReplayFindings {
                     continue;
                 }
                 (_, Recurrence::MissingWithPreviousWin | Recurrence::Unknown) => continue,
+                (Recurrence::Identical, Recurrence::Missing) => Necessity::Duplicated,
                 (_, Recurrence::Missing) => Necessity::Needed,
                 (Recurrence::Identical, _) => Necessity::Harmless,
                 _ => Necessity::Replaceable,
             };
-            if necessity != Necessity::Needed {
+            if together != Recurrence::Missing {
                 unneeded_lines = omitted_lines;
             }
             findings.set_necessity(lines, necessity);
@@ -116,17 +120,22 @@ impl ReplayFindings {
     }
 
     pub(super) fn is_needed(&self, line: usize) -> bool {
-        self.necessity_of(line) == Some(Necessity::Needed)
+        matches!(
+            self.necessity_of(line),
+            Some(Necessity::Needed | Necessity::Duplicated)
+        )
     }
 
     /// True if a replay has had the outcome without the command at this line.
     pub(super) fn is_unneeded(&self, line: usize) -> bool {
-        self.necessity_of(line)
-            .is_some_and(|necessity| necessity != Necessity::Needed)
+        matches!(
+            self.necessity_of(line),
+            Some(Necessity::Replaceable | Necessity::Harmless)
+        )
     }
 
     /// Returns the lines of the needed commands, oldest first.
-    pub(super) fn needed_lines(&self) -> impl DoubleEndedIterator<Item = usize> {
+    pub(super) fn needed_lines(&self) -> impl Iterator<Item = usize> {
         self.0.keys().copied().filter(|line| self.is_needed(*line))
     }
 }

@@ -439,6 +439,12 @@ fn why_names_the_needed_commands_and_broken_premises_of_forty_runs() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
+fn the_first_of_two_wipes_of_one_disk_is_not_blamed() {
+    judge_random_runs(224..225);
+}
+
+#[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
 fn why_names_the_needed_commands_and_broken_premises_of_two_thousand_runs() {
     judge_random_runs(0..2000);
