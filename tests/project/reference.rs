@@ -15,7 +15,6 @@ use raft_play_screen::input::keymap::{KeyGroup, Mode, Row};
 use raft_play_screen::input::palette::find_syntax_and_example;
 use raft_play_screen::input::{keymap, palette};
 use raft_simulator::check::Property;
-use raft_simulator::explain::describe_harm;
 
 use self::declarations::{fields_in, limits_in, source};
 

@@ -33,7 +33,7 @@ pub(crate) mod words;
 
 pub use self::cause::{
     ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, ExplainedViolation,
-    MissedHeartbeatReason, StoryLineCause, StoryLineId, UnsafeStep, describe_harm,
+    MissedHeartbeatReason, StoryLineCause, StoryLineId, UnsafeStep,
 };
 pub use self::decision::{ConsistencyCheck, ConsistencyCheckResult, ServerDecision};
 pub use self::effects::{ServerEffect, ServerEffectExtractor};

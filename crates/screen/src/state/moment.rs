@@ -136,7 +136,7 @@ impl FrameInput<'_> {
         let mut forms = line_sentence_variants(&self.story[line], facts).to_vec();
         if let Some(EventReason::Violation(violation)) = facts.cause.reason.as_deref() {
             // The check's own sentence belongs to the details, if there is a better one.
-            let violated = format!("Violated: {}", violation.title);
+            let violated = format!("Violated: {}", violation.property.title());
             forms.insert(1, vec![plain_part(&violated)]);
             if let Some(loss) = &violation.loss {
                 let loss = loss.longest();

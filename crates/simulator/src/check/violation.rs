@@ -81,6 +81,20 @@ properties! {
 }
 
 impl Property {
+    /// True if a client can notice a violation of this property. Other violations only lead to these.
+    pub const fn protects_clients(self) -> bool {
+        matches!(
+            self,
+            Self::ElectionSafety
+                | Self::LeaderCompleteness
+                | Self::StateMachineSafety
+                | Self::ReadsSeeAcknowledged
+                | Self::ExactlyOnce
+                | Self::RefusedHasNoEffect
+                | Self::ClientsSeeOneLog
+        )
+    }
+
     /// Returns the property with this [`name`](Self::name), or `None` if there is none.
     pub fn of_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|property| property.name() == name)

@@ -13,41 +13,6 @@ use super::faults::reach::LostContactDirection;
 use super::wordings::Wordings;
 use crate::check::Property;
 
-/// The violations that a client can notice, each with its harm. Other violations only lead to
-/// these.
-const HARMS: [(Property, &str); 7] = [
-    (Property::ElectionSafety, "One term has two leaders"),
-    (
-        Property::LeaderCompleteness,
-        "The new leader lacks a committed entry",
-    ),
-    (
-        Property::StateMachineSafety,
-        "Two servers have applied different entries",
-    ),
-    (
-        Property::ReadsSeeAcknowledged,
-        "A read has missed a confirmed write",
-    ),
-    (
-        Property::ExactlyOnce,
-        "A command has not taken effect exactly once",
-    ),
-    (
-        Property::RefusedHasNoEffect,
-        "A command has taken effect too often",
-    ),
-    (Property::ClientsSeeOneLog, "A client has got a wrong answer"),
-];
-
-/// Describes the harm of violating a property, e.g. `One term has two leaders`.
-///
-/// Returns `None` if no client can notice the violation.
-pub fn describe_harm(property: Property) -> Option<&'static str> {
-    let (_, harm) = HARMS.iter().find(|(violated, _)| *violated == property)?;
-    Some(harm)
-}
-
 /// The identity of a line of the Story: the position of its event in the trace.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StoryLineId(pub u64);
@@ -217,10 +182,8 @@ pub enum ElectionFailureKind {
 pub struct ExplainedViolation {
     /// The time at which the checks have noticed it.
     pub at: VirtualTime,
-    /// The property, if it is one of ours.
-    pub property: Option<Property>,
-    /// The name of the property.
-    pub title: String,
+    /// The property.
+    pub property: Property,
     /// The message of the failed check.
     pub detail: String,
     /// What a client loses, e.g. `x=2 was confirmed, and the new leader S3 lacks it`.
@@ -238,13 +201,6 @@ pub struct ExplainedViolation {
     pub line: Option<StoryLineId>,
     /// True if a rule is off, and no client can notice this yet.
     pub is_side_effect: bool,
-}
-
-impl ExplainedViolation {
-    /// Describes what a client can notice of the violation, e.g. `One term has two leaders`.
-    pub fn client_visible_harm(&self) -> Option<&'static str> {
-        describe_harm(self.property?)
-    }
 }
 
 /// A step that a rule would have prevented.

@@ -307,7 +307,7 @@ impl CauseTracker {
             }
             (TraceEvent::Violated(violation), Some(line)) => {
                 self.unsafe_steps
-                    .explain_violation(context, violation.property.name(), line.words)
+                    .explain_violation(context, violation.property, line.words)
             }
             _ => StoryLineCause::default(),
         }

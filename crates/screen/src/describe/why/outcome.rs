@@ -8,6 +8,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
+use raft_simulator::check::Property;
 use raft_simulator::explain::story::{RequestStatus, RowContent, RowEventKind, StoryRow};
 use raft_simulator::explain::{ElectionFailureKind, EventReason, LifelineRole, LineFacts, StoryEvent};
 use raft_simulator::playground::StoryLine;
@@ -52,8 +53,8 @@ enum Symptom {
     Deletion(LogPosition),
     /// This entry is deleted, erased or overruled.
     Loss(LogPosition),
-    /// The property with this title is violated.
-    Violation(String),
+    /// This property is violated.
+    Violation(Property),
 }
 
 /// The result of looking for an outcome in a replay.
@@ -174,7 +175,7 @@ fn list_symptoms(
             let leader = servers_before.find(|server| Some(server.id) == row.head_line.node)?;
             Symptom::StepDown(leader.id, leader.term)
         }
-        RowContent::Violation(violation) => Symptom::Violation(violation.title.clone()),
+        RowContent::Violation(violation) => Symptom::Violation(violation.property),
         RowContent::Repair(repair) => Symptom::Deletion(repair.deleted.labelled_entries.first()?.position),
         content => {
             let request = content.requests().last()?;
@@ -210,9 +211,9 @@ impl Symptom {
                     || facts.vanished_entries.contains(entry)
                     || commits_conflicting_entry(&facts.event, *entry)
             }
-            Self::Violation(title) => matches!(
+            Self::Violation(property) => matches!(
                 facts.cause.reason.as_deref(),
-                Some(EventReason::Violation(violation)) if violation.title == *title
+                Some(EventReason::Violation(violation)) if violation.property == *property
             ),
         }
     }

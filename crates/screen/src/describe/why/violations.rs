@@ -37,7 +37,7 @@ pub(super) fn add_violation_steps_and_get_verdict(
     violation_line: usize,
 ) -> Option<String> {
     let story = chain.story;
-    let is_stale_read = recorded.property == Some(Property::ReadsSeeAcknowledged);
+    let is_stale_read = recorded.property == Property::ReadsSeeAcknowledged;
     let read_risk = if is_stale_read {
         stale::find_read_risk(story, violation_line)
     } else {
@@ -94,7 +94,7 @@ fn find_broken_premises(
 ) -> BrokenPremises {
     // These violations need no other cause.
     let is_typed_in = has_impossible_start(chain.story) && is_initial_violation(chain.story, violation_line);
-    let is_program_failure = violation.property == Some(Property::ProgramAnswers);
+    let is_program_failure = violation.property == Property::ProgramAnswers;
     if is_typed_in || is_program_failure || read_risk == Some(ReadRisk::Local) {
         return BrokenPremises::find(chain, violation_line, |_| false);
     }
@@ -170,8 +170,8 @@ fn add_harm_steps(
         chain.set_deciding_step(line);
     }
     match violation.property {
-        Some(Property::ReadsSeeAcknowledged) => stale::add_stale_read_steps(chain, violation_line),
-        Some(Property::ExactlyOnce | Property::RefusedHasNoEffect | Property::ClientsSeeOneLog) => {
+        Property::ReadsSeeAcknowledged => stale::add_stale_read_steps(chain, violation_line),
+        Property::ExactlyOnce | Property::RefusedHasNoEffect | Property::ClientsSeeOneLog => {
             add_last_write(chain, violation_line);
         }
         _ => {}
@@ -403,7 +403,7 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
     let story = chain.story;
     let is_about_entries = matches!(
         violation.property,
-        Some(Property::LeaderCompleteness | Property::StateMachineSafety)
+        Property::LeaderCompleteness | Property::StateMachineSafety
     );
     if !is_about_entries {
         return;

@@ -1,5 +1,6 @@
 //! Texts about the whole cluster: its groups, its situation and its violation.
 
+use raft_play_files::teaching::possible;
 use raft_simulator::check::Property;
 use raft_simulator::explain::story::StyledSentence;
 use raft_simulator::explain::{ClusterOutlook, EventReason, ExplainedViolation};
@@ -130,7 +131,7 @@ impl<'a> FrameInput<'a> {
         newest_first
             .take_while(|line| story[*line].at >= banner.at)
             .find_map(|line| match story.line_facts(line).cause.reason.as_deref() {
-                Some(EventReason::Violation(violation)) if violation.title == banner.property => {
+                Some(EventReason::Violation(violation)) if violation.property.title() == banner.property => {
                     Some((line, violation))
                 }
                 _ => None,
@@ -143,11 +144,15 @@ impl<'a> FrameInput<'a> {
         Some(violation.loss.as_ref()?.longest())
     }
 
-    /// Returns what follows the name of a violated property: the step that a disabled rule has
-    /// allowed, or the check's sentence if there is no sentence about a client's loss.
+    /// Returns what follows the name of a violated property: the impossible start or the step that has
+    /// caused it, or the check's sentence if there is no sentence about a client's loss.
     pub(crate) fn describe_violation_further(&self, banner: &Banner) -> Option<String> {
         match self.find_violation_line(banner) {
             Some((_, violation)) if violation.loss.is_some() => {
+                let has_impossible_start = self.story.initial_facts.is_some_and(|facts| facts.is_impossible);
+                if has_impossible_start {
+                    return Some(possible::CAUSE.to_owned());
+                }
                 violation.describe_step_behind_harm(self.story.names())
             }
             Some(_) | None => Some(self.format_violation_detail(banner)),

@@ -4,13 +4,10 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 use raft_consensus::{Event, ReadWay, Rule};
-use raft_server::machine::readable;
 
 use super::{CauseContext, TraceRecordStoryLine};
 use crate::check::Property;
-use crate::explain::cause::{
-    EventReason, ExplainedViolation, StoryLineCause, StoryLineId, UnsafeStep, describe_harm,
-};
+use crate::explain::cause::{EventReason, ExplainedViolation, StoryLineCause, StoryLineId, UnsafeStep};
 use crate::explain::election::ElectionTracker;
 use crate::explain::faults::{FaultHistory, FaultKind};
 use crate::explain::memory::NarratorMemory;
@@ -265,13 +262,9 @@ impl UnsafeStepTracker {
 
     /// Returns the disabled rule behind a violation. Returns `None` if several rules could be behind it,
     /// or if it has another cause.
-    fn find_rule_to_blame(
-        &self,
-        context: CauseContext<'_>,
-        property: Option<Property>,
-    ) -> Option<DisabledRule> {
+    fn find_rule_to_blame(&self, context: CauseContext<'_>, property: Property) -> Option<DisabledRule> {
         // A local read can be stale under all rules.
-        let is_stale_read = property == Some(Property::ReadsSeeAcknowledged);
+        let is_stale_read = property == Property::ReadsSeeAcknowledged;
         let is_local_read = |command: &Command| {
             matches!(
                 command,
@@ -292,9 +285,9 @@ impl UnsafeStepTracker {
 
         let disabled_rules = list_disabled_rules(context.faults);
         let suspect_rules: &[Rule] = match property {
-            Some(Property::DurableBeforeSent) => &[Rule::PersistVoteBeforeAnswering],
-            Some(Property::AcknowledgedDurable) => &[Rule::PersistEntriesBeforeAcknowledging],
-            Some(Property::ExactlyOnce) => &[Rule::SessionSerialCheck, Rule::SessionsInSnapshot],
+            Property::DurableBeforeSent => &[Rule::PersistVoteBeforeAnswering],
+            Property::AcknowledgedDurable => &[Rule::PersistEntriesBeforeAcknowledging],
+            Property::ExactlyOnce => &[Rule::SessionSerialCheck, Rule::SessionsInSnapshot],
             _ => match &self.latest_step {
                 Some(latest) => latest.suspect_rules,
                 None => &[],
@@ -332,16 +325,15 @@ impl UnsafeStepTracker {
     pub(super) fn explain_violation(
         &mut self,
         context: CauseContext<'_>,
-        property_name: &str,
+        property: Property,
         line: &StoryLine,
     ) -> StoryLineCause {
-        let property = Property::of_name(property_name);
         let detail = line.why.values.first().cloned().unwrap_or_default();
 
         let elections = &context.memory.elections;
         let win_lines = match property {
-            Some(Property::ElectionSafety) => self.blame_voter_of_both_leaders(elections).unwrap_or_default(),
-            Some(Property::LeaderCompleteness) => {
+            Property::ElectionSafety => self.blame_voter_of_both_leaders(elections).unwrap_or_default(),
+            Property::LeaderCompleteness => {
                 let latest_win = elections.wins().next_back();
                 [latest_win.and_then(|win| win.win_line), None]
             }
@@ -349,7 +341,7 @@ impl UnsafeStepTracker {
         };
 
         // No rule is to blame if an external program fails to answer.
-        let is_program_failure = property == Some(Property::ProgramAnswers);
+        let is_program_failure = property == Property::ProgramAnswers;
         let blamed_rule = if is_program_failure {
             None
         } else {
@@ -361,7 +353,7 @@ impl UnsafeStepTracker {
 
         // An external program can take an unsafe step, too. But then no rule links that step to a
         // later violation.
-        let is_step_related = blamed_rule.is_some() || property == Some(Property::ElectionSafety);
+        let is_step_related = blamed_rule.is_some() || property == Property::ElectionSafety;
         let disputed_entries = self.find_disputed_entries(context.memory);
         let is_step_outdated =
             blamed_rule.is_some_and(|blamed| self.is_latest_step_outdated(blamed.rule, &disputed_entries));
@@ -381,8 +373,7 @@ impl UnsafeStepTracker {
             .faults
             .active_faults()
             .any(|fault| matches!(fault.kind, FaultKind::RuleOff(_)));
-        let is_noticeable = property.and_then(describe_harm).is_some();
-        let is_side_effect = is_any_rule_off && !is_program_failure && !is_noticeable;
+        let is_side_effect = is_any_rule_off && !is_program_failure && !property.protects_clients();
         if is_side_effect && self.latest_step.is_none() {
             self.last_index_at_side_effect = context.memory.highest_log_index();
             self.latest_step = Some(RecordedStep {
@@ -392,14 +383,9 @@ impl UnsafeStepTracker {
             });
         }
 
-        let title = match property {
-            Some(property) => property.title().to_owned(),
-            None => readable(property_name.as_bytes()),
-        };
         let violation = ExplainedViolation {
             at: context.now,
             property,
-            title,
             detail,
             loss: None,
             rule: blamed_rule.map(|blamed| context.memory.find_broken_part_of_rule(blamed.rule)),
@@ -449,18 +435,18 @@ impl UnsafeStepTracker {
 }
 
 /// Returns the lines at which the disks behind a violation were lost, oldest first.
-fn find_lost_disks_to_blame(context: CauseContext<'_>, property: Option<Property>) -> Vec<StoryLineId> {
+fn find_lost_disks_to_blame(context: CauseContext<'_>, property: Property) -> Vec<StoryLineId> {
     let elections = &context.memory.elections;
     let latest_win = elections.wins().next_back();
     let is_to_blame = |server: &NodeId| match property {
         // A wrong leader needs the vote of a server that has forgotten something. Of two leaders
         // of one term, either can be the wrong one.
-        Some(Property::ElectionSafety | Property::LeaderCompleteness) => latest_win.is_none_or(|latest| {
+        Property::ElectionSafety | Property::LeaderCompleteness => latest_win.is_none_or(|latest| {
             let mut wins_of_term = elections.wins().filter(|win| win.term == latest.term);
             wins_of_term.any(|win| win.counted_voters().contains(server))
         }),
         // The steps of a stale read show whether a lost disk matters.
-        Some(Property::ReadsSeeAcknowledged) => false,
+        Property::ReadsSeeAcknowledged => false,
         _ => true,
     };
 

@@ -341,7 +341,7 @@ impl RowContent {
 
     /// True if the row is a violation that a client can notice.
     pub fn is_harm(&self) -> bool {
-        matches!(self, Self::Violation(violation) if violation.client_visible_harm().is_some())
+        matches!(self, Self::Violation(violation) if violation.property.protects_clients())
     }
 
     /// Returns the winner if the row is an election that has one.

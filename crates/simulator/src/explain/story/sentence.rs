@@ -147,7 +147,7 @@ impl StoryRow {
             RowContent::Election(election) => explain_election_problem(election, names),
             RowContent::Violation(violation) => Some(match violation.describe_step_behind_harm(names) {
                 Some(unsafe_step) => unsafe_step,
-                None if violation.loss.is_some() => format!("Violated: {}", violation.title),
+                None if violation.loss.is_some() => format!("Violated: {}", violation.property.title()),
                 None => violation.detail.clone(),
             }),
             RowContent::Actions(commands) => self.suggest_partition_keeping_earlier_cut(commands, colon),
@@ -398,7 +398,8 @@ fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Wordin
 
 /// Describes a violation by what a client loses, or else by the check's sentence.
 fn describe_violation(violation: &ExplainedViolation) -> Wordings {
-    let ExplainedViolation { title, detail, .. } = violation;
+    let title = violation.property.title();
+    let detail = &violation.detail;
     if let Some(loss) = &violation.loss {
         let mut wordings = loss.clone();
         wordings.push_front(format!("{}. Violated: {title}", loss.longest()));

@@ -314,13 +314,13 @@ pub(crate) fn describe_violation(
     wording: Wording<'_>,
     violation: &Violation,
 ) -> LineDraft {
-    let property = Some(violation.property);
+    let property = violation.property;
     let mut detail = wording
         .names
         .format_violation_detail(violation.property, &plain(&violation.detail));
 
     // The check counts one vote per voter and term, but the leader has counted all that it got.
-    if property == Some(Property::ElectedByMajority) && memory.keeps_rule(Rule::Majority) {
+    if property == Property::ElectedByMajority && memory.keeps_rule(Rule::Majority) {
         detail.push_str(", not counting second votes");
     }
 
@@ -336,7 +336,7 @@ pub(crate) fn describe_violation(
     // A bug in a custom state machine can violate these properties even if Raft works correctly.
     let depends_on_state_machine = matches!(
         property,
-        Some(Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog)
+        Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog
     );
     if depends_on_state_machine && wording.machine_vtable.is_custom_machine() {
         return draft
@@ -349,20 +349,16 @@ pub(crate) fn describe_violation(
             );
     }
 
-    let draft = draft.with_counterfactual(choose_violation_hint(property));
-    match property {
-        Some(property) => draft.with_reason(property.sentence(), property.section()),
-        None => draft.with_reason("This holds at every moment", "Figure 3"),
-    }
+    draft
+        .with_counterfactual(choose_violation_hint(property))
+        .with_reason(property.sentence(), property.section())
 }
 
 /// Returns the sentence that tells the user where to look for the cause of a violation.
-fn choose_violation_hint(property: Option<Property>) -> &'static str {
+fn choose_violation_hint(property: Property) -> &'static str {
     match property {
-        Some(Property::ProgramAnswers) => {
-            "Time stops here, so that you can see what the program had received."
-        }
-        Some(Property::ReadsSeeAcknowledged) => {
+        Property::ProgramAnswers => "Time stops here, so that you can see what the program had received.",
+        Property::ReadsSeeAcknowledged => {
             "Raft prevents this only if every rule is kept, disks keep their data, and the read is not \
              local. A lease also needs clocks of nearly the same speed."
         }

@@ -19,7 +19,6 @@ use super::image::ImagePendingEffects;
 use super::reference_machine::AnswerComparison;
 use super::replica::SnapshotReplayChecker;
 use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
-use crate::explain::cause::describe_harm;
 
 /// The checks, with the violations that they found.
 #[derive(Clone)]
@@ -262,7 +261,7 @@ impl SafetyChecks {
     /// From now on, only violations that a client can notice are reported. The other checks assume that
     /// disks keep their data. They would report every harmless wipe, and hide a later loss.
     pub(super) fn on_disk_replaced(&mut self, node: NodeId, last_commit: LogPosition) {
-        self.select_properties(|property| describe_harm(property).is_some());
+        self.select_properties(Property::protects_clients);
         self.checker.record_replaced_disk(node, last_commit);
     }
 

@@ -12,7 +12,6 @@ use raft_server::node::ClientAnswer;
 
 use super::World;
 use crate::check::Property;
-use crate::explain::cause::describe_harm;
 use crate::playground::clients::SEARCH_LIMITS;
 use crate::playground::history::build_history_of_right_answers;
 
@@ -70,8 +69,7 @@ impl<M: Inspect + Default> World<M> {
         // Only a state machine's answer can be wrong. An old read leaves the log as it is.
         let has_value = matches!(answer, ClientAnswer::Done { .. } | ClientAnswer::Read { .. });
         let has_one_log = self.checks.violations().iter().all(|violation| {
-            violation.property == Property::ReadsSeeAcknowledged
-                || describe_harm(violation.property).is_none()
+            violation.property == Property::ReadsSeeAcknowledged || !violation.property.protects_clients()
         });
         let verdict = if has_one_log || !has_value {
             verdict_by_log

@@ -12,7 +12,6 @@ use raft_simulator::explain::story::{
 };
 use raft_simulator::explain::{
     EventReason, ExplainedViolation, LeadershipSituation, RequestAnswer, RequestContent, StoryEvent,
-    describe_harm,
 };
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, Command};
@@ -187,21 +186,23 @@ fn judge_order(scene: &Scene<'_>, court: &mut Court) {
 fn judge_violations(scene: &Scene<'_>, court: &mut Court) {
     let story = scene.frame.story;
     for name in &scene.frame.cluster.broken {
-        let property = Property::of_name(name);
+        let property = Property::of_name(name).unwrap();
         let line = scene
             .violations()
             .find(|(_, violation)| violation.property == property);
         let row_index = line.and_then(|(line, _)| story.history().row_of_line(line));
 
         // A harmless violation can be folded into any row that follows the first one.
-        let has_row = row_index.is_some_and(|index| match property.and_then(describe_harm) {
-            Some(_) => scene.rows()[index].latest_content().is_harm(),
-            None => scene.rows()[..=index]
+        let has_row = row_index.is_some_and(|index| {
+            if property.protects_clients() {
+                return scene.rows()[index].latest_content().is_harm();
+            }
+            scene.rows()[..=index]
                 .iter()
                 .any(|row| match row.latest_content() {
                     RowContent::Election(election) => election.second_vote.is_some(),
                     content => matches!(content, RowContent::Violation(_)),
-                }),
+                })
         });
         court.judge("row of a violation", has_row, || (*name).to_owned());
     }
@@ -223,7 +224,7 @@ fn judge_violations(scene: &Scene<'_>, court: &mut Court) {
 
     for (_, violation) in scene.violations() {
         let loss = violation.loss.as_ref().map(|loss| loss.longest());
-        let is_harm = violation.client_visible_harm().is_some();
+        let is_harm = violation.property.protects_clients();
         court.judge("sentence of a harm", loss.is_some() == is_harm, || {
             violation.detail.clone()
         });

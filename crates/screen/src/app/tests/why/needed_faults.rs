@@ -170,7 +170,7 @@ fn find_harm_row(story: &Story) -> Option<usize> {
         .all()
         .iter()
         .position(|row| match row.latest_content() {
-            RowContent::Violation(violation) => violation.client_visible_harm().is_some(),
+            RowContent::Violation(violation) => violation.property.protects_clients(),
             _ => false,
         })
 }

@@ -19,7 +19,7 @@ pub(super) enum Damage {
 impl Damage {
     /// Returns `None` if the violation neither causes others nor follows from them.
     fn of(violation: &ExplainedViolation) -> Option<Self> {
-        match violation.property? {
+        match violation.property {
             Property::ProgramAnswers => None,
             Property::ReadsSeeAcknowledged => Some(Self::OneRead),
             Property::ElectionSafety | Property::LeaderCompleteness | Property::StateMachineSafety => {
@@ -56,7 +56,7 @@ impl StoryRows {
         if self.is_consequence(violation) {
             return self.total_row_count() - 1;
         }
-        if violation.client_visible_harm().is_some() {
+        if violation.property.protects_clients() {
             return self.record_harm(incoming, violation);
         }
 

@@ -121,10 +121,8 @@ impl<M: Inspect + Default> World<M> {
 
         let (_, latest_violations) = self.checks.earlier_and_latest();
         for violation in latest_violations {
-            let property = violation.property.name().to_owned();
-            let detail = violation.to_string();
             self.trace
-                .record_observation(self.now, TraceEvent::Violated { property, detail });
+                .record_observation(self.now, TraceEvent::Violated(violation.clone()));
         }
     }
 

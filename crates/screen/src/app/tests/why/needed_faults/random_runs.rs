@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
+use raft_simulator::check::Property;
 use raft_simulator::explain::story::{RowContent, StoryRow};
 use raft_simulator::explain::{ElectionFailureKind, EventReason, LineFacts, RequestContent, StoryEvent};
 use raft_simulator::fuzz::Random;
@@ -46,7 +47,7 @@ enum Claim {
     Tie,
     Win,
     Deletion(LogPosition),
-    Violation(String),
+    Violation(Property),
 }
 
 /// How many of each kind of case a search has met.
@@ -66,7 +67,7 @@ impl Claim {
                 let first_entry = repair.deleted.labelled_entries.first();
                 Vec::from_iter(first_entry.map(|entry| Self::Deletion(entry.position)))
             }
-            RowContent::Violation(violation) => vec![Self::Violation(violation.title.clone())],
+            RowContent::Violation(violation) => vec![Self::Violation(violation.property)],
             _ => Vec::new(),
         };
 
@@ -83,7 +84,9 @@ impl Claim {
                 .failure
                 .is_some_and(|failure| failure.kind == ElectionFailureKind::Split),
             (Self::Deletion(entry), StoryEvent::Deleted(entries), _) => entries.contains(*entry),
-            (Self::Violation(title), _, Some(EventReason::Violation(violation))) => violation.title == *title,
+            (Self::Violation(property), _, Some(EventReason::Violation(violation))) => {
+                violation.property == *property
+            }
             _ => false,
         }
     }
