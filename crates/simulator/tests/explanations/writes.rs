@@ -464,7 +464,11 @@ fn has_any_voter_entry(run: &mut Run, request: &TrackedRequest) -> bool {
             .as_ref()
             .is_none_or(|members| members.is_voter(id))
     };
-    let has_entry = |node: &NodeView| node.log.term_at(entry.position.index) == Some(entry.position.term);
+    let has_entry = |node: &NodeView| {
+        // A copy counts once it is on disk, as in the row.
+        let index = entry.position.index;
+        node.durable >= index && node.log.term_at(index) == Some(entry.position.term)
+    };
     run.world
         .snapshot()
         .nodes
