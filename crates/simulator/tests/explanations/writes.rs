@@ -467,7 +467,15 @@ fn has_any_voter_entry(run: &mut Run, request: &TrackedRequest) -> bool {
     let has_entry = |node: &NodeView| {
         // A copy counts once it is on disk, as in the row.
         let index = entry.position.index;
-        node.durable >= index && node.log.term_at(index) == Some(entry.position.term)
+        let has_position = node.durable >= index && node.log.term_at(index) == Some(entry.position.term);
+
+        // After a wipe, a second leader of the same term can give that position to another command.
+        let command = node.log.entry(index).and_then(|stored| stored.payload.command());
+        let is_other_command = match (command, written_text(request)) {
+            (Some(command), Some(text)) => command != text,
+            _ => false,
+        };
+        has_position && !is_other_command
     };
     run.world
         .snapshot()
