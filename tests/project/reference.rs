@@ -199,7 +199,12 @@ fn rules_page_is_current() {
         [
             format!("{}<br>{}", it.title(), code(it.name())),
             format!("{} ({})", it.sentence(), it.section()),
-            describe_harm(*it).map_or("suspended", |_| "checked").to_owned(),
+            if it.protects_clients() {
+                "checked"
+            } else {
+                "suspended"
+            }
+            .to_owned(),
         ]
     });
     let guarantees =
