@@ -163,3 +163,69 @@ fn an_old_entry_is_explained_in_the_past_tense() {
     );
     assert_lacks(&output, &["S5 leads term 1"]);
 }
+
+/// Like `output_of`, with any arguments.
+fn output_with(arguments: &[&str], lines: &str) -> String {
+    let arguments = [&["--repl"], arguments].concat();
+    piped(
+        tempfile::tempdir().unwrap().path(),
+        &arguments,
+        lines.replace("; ", "\n"),
+    )
+    .out
+}
+
+#[test]
+fn why_names_the_write_to_the_key_that_was_read() {
+    let output = output_of(
+        3,
+        "write x=1; isolate 3; write x=2; write y=9; read 3 x locally; why",
+    );
+    assert_contains(&output, &["S3 answers without x=2"]);
+    assert_lacks(&output, &["without y=9"]);
+}
+
+#[test]
+fn why_follows_the_lost_write_and_not_a_no_op() {
+    let output = output_of(3, "write x=1; wipe all; why");
+    let (_, chain) = output.split_once("Why? x=1 was confirmed").unwrap();
+    assert_contains(chain, &["commits entry 2 (x=1)"]);
+}
+
+#[test]
+fn a_harmless_violation_does_not_hide_the_harm_of_the_same_event() {
+    let arguments = ["--nodes", "4", "--seed", "31", "--do", "election-timeout 1 100"];
+    let output = output_with(
+        &arguments,
+        "break majority; crash 3,4; write x=1; crash 1,2; restart 3,4",
+    );
+    assert_contains(&output, &["x=1 was confirmed, and the new leader S3 lacks it"]);
+}
+
+#[test]
+fn a_second_vote_that_elected_no_leader_is_not_blamed() {
+    let commands = [
+        "break one-vote-per-term",
+        "election-timeout 1 200",
+        "election-timeout 2 200",
+    ];
+    let mut arguments = vec!["--nodes", "4", "--seed", "47", "--paused"];
+    arguments.extend(commands.iter().flat_map(|command| ["--do", command]));
+    let output = output_with(&arguments, "break majority; tie-timers; wait 1s");
+    assert_contains(&output, &["Violated: Election Safety\n"]);
+}
+
+#[test]
+fn a_timer_is_not_called_the_silence_if_an_earlier_one_has_expired() {
+    let lines = "lease on; write x=1; election-timeout 2 60; isolate leader; filter S2";
+    let output = output_with(&["--nodes", "3", "--seed", "1"], lines);
+    assert_contains(&output, &["S2 timed out, and"]);
+    assert_lacks(&output, &["60 ms of silence"]);
+}
+
+#[test]
+fn a_late_campaign_for_an_old_term_is_no_failed_election() {
+    let mut arguments = vec!["--logs", "1 1 2 2 / 1 1 2 2 / 1 1 / 1 / 1 1 2 2", "--seed", "37"];
+    arguments.extend(["--do", "crash 2", "--do", "crash 5", "--do", "wipe 1"]);
+    assert_contains(&output_with(&arguments, "wait 1s"), &["S3 wins term 3\n"]);
+}

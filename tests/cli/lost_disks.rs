@@ -119,8 +119,7 @@ fn a_wiped_follower_is_refilled_without_a_violation() {
             "S2 lost data",
             "S2 catches up",
             "S2  follower  1     2       1:no-op  1:x=1",
-            "Suspended checks: Leader Append-Only,",
-            "no longer true for S2",
+            "Some checks are suspended, because S2 lost its disk",
         ],
     );
     assert!(!output.contains("Violated"), "{output}");
@@ -132,7 +131,7 @@ fn why_names_the_wipe_that_has_lost_a_write() {
     assert_contains(
         &output,
         &[
-            "Why? Violated: Leader Completeness",
+            "Why? x=1 was confirmed, and the new leader S3 lacks it",
             "You wipe S1's disk, which erases its copy of x=1",
         ],
     );
@@ -629,7 +628,7 @@ fn a_local_read_is_a_violation_only_if_its_value_is_stale() {
         &output_of(5, "write x=1; isolate 2; write x=2; read 2 x locally; why"),
         &[
             "You read x at S2 locally: x is 1",
-            "Why? Violated: Reads see acknowledged writes",
+            "Why? x=2 was confirmed, and the read at S2 has missed it",
             "locally, which skips the check with a majority",
         ],
     );
@@ -655,7 +654,7 @@ fn half_of_four_servers_commits_on_both_sides() {
         &[
             "Two leaders",
             "x=1 at S2: committed, 2 copies",
-            "Why? Violated",
+            "Why? x=1 was confirmed",
             "You break the rule majority",
         ],
     );

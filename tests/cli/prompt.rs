@@ -181,7 +181,7 @@ fn a_violation_is_explained_and_gives_exit_code_1() {
         "break one-vote-per-term; tie-timers; run; why",
     );
     assert_eq!(ran.code, 1);
-    assert!(ran.out.contains("Why? Violated: Election Safety"), "{}", ran.out);
+    assert!(ran.out.contains("Why? Term 1 has two leaders"), "{}", ran.out);
 }
 
 #[test]

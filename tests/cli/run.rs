@@ -742,7 +742,7 @@ fn failed_run_prints_its_reason() {
     let folder = folder_with(&[("two.ron", leaders)]);
     let ended = raft_play_in(folder.path(), "run two.ron --for 1s");
     assert_eq!(ended.code, Some(1), "{ended:?}");
-    let told = "0.000  Violated: Election Safety. S2 and S1 were both elected leader of term 3";
+    let told = "Violated: Election Safety. S2 and S1 were both elected leader of term 3";
     assert!(ended.out.contains(told), "{}", ended.out);
     let ended = raft_play("run --for 1s --expect violation:ElectionSafety");
     assert_eq!(ended.code, Some(1), "{ended:?}");

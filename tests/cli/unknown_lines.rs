@@ -361,3 +361,9 @@ fn empty_script_has_no_command_and_empty_configuration_has_the_defaults() {
     }
     assert_eq!(print_settings(" --config unclosed.ron"), None);
 }
+
+#[test]
+fn a_phrase_after_a_command_leads_to_its_help() {
+    let output = super::lost_disks::output_of(3, "wipe S3's disk");
+    assert!(output.contains("`help wipe` shows its forms"), "{output}");
+}

@@ -106,6 +106,8 @@ pub struct Checker {
     has_reported: bool,
     /// The first violation by the current fact.
     first_violation: Option<Violation>,
+    /// A violation of the same fact that a client can notice, although `first_violation` is harmless.
+    accompanying_harm: Option<Violation>,
 }
 
 impl Checker {
@@ -132,6 +134,7 @@ impl Checker {
             replaced_disks: BTreeMap::new(),
             has_reported: false,
             first_violation: None,
+            accompanying_harm: None,
         }
     }
 
@@ -285,10 +288,24 @@ impl Checker {
 
     /// Keeps a violation as the result of the current fact, if it is the first one of a watched property.
     fn report(&mut self, violation: Violation) {
-        if self.first_violation.is_none() && self.watched.contains(&violation.property) {
-            self.first_violation = Some(violation);
-            self.has_reported = true;
+        if !self.watched.contains(&violation.property) {
+            return;
         }
+
+        self.has_reported = true;
+        match &self.first_violation {
+            None => self.first_violation = Some(violation),
+            Some(first) if !first.property.protects_clients() && violation.property.protects_clients() => {
+                self.accompanying_harm.get_or_insert(violation);
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// Returns the harm of a fact whose first violation was harmless. For example, a leader without a
+    /// majority can also lack a committed entry.
+    pub(crate) const fn take_accompanying_harm(&mut self) -> Option<Violation> {
+        self.accompanying_harm.take()
     }
 
     /// Records that a violation was found before the checker began.

@@ -192,7 +192,7 @@ pub struct ExplainedViolation {
     pub rule: Option<Rule>,
     /// The lines at which the servers behind the violation have lost their disks, oldest first.
     pub lost_disks: Vec<StoryLineId>,
-    /// The first committed entry that a leader lacks, or that a server has another entry in place
+    /// A committed entry that a leader lacks, or that a server has another entry in place
     /// of. That other entry follows.
     pub disputed_entries: Vec<LogPosition>,
     /// The step that the rule would have prevented.

@@ -2,9 +2,10 @@
 
 use raft_consensus::ReadWay;
 use raft_consensus::quorum::Threshold;
-use raft_consensus::types::Term;
+use raft_consensus::types::LogPosition;
 use raft_simulator::explain::story::TrackedRequest;
 use raft_simulator::explain::{FaultKind, RequestAnswer, RequestContent, StoryEvent};
+use raft_simulator::playground::AnswerVerdict;
 
 use super::chain::CauseChain;
 use super::subject::election_wins_before;
@@ -81,9 +82,13 @@ pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: u
     let Some(server_state) = lifelines.iter().find(|lifeline| lifeline.id == server) else {
         return;
     };
-    let later_write = find_last_confirmed_write(story, server_state.term, request_line, violation_line);
-    let missed_write = later_write
-        .or_else(|| find_last_confirmed_write(story, Term::default(), request_line, violation_line));
+    let find_write = |is_match: &dyn Fn(LogPosition) -> bool| {
+        find_last_confirmed_write(story, is_match, request_line, violation_line)
+    };
+    let missed_write = match read.verdict {
+        AnswerVerdict::Old { missed: Some(index) } => find_write(&|entry| entry.index == index),
+        _ => find_write(&|entry| entry.term > server_state.term).or_else(|| find_write(&|_| true)),
+    };
     if let Some((confirmation_line, write_name)) = missed_write {
         chain.add_step(confirmation_line);
         let server_name = story.names().of(server);
@@ -142,18 +147,18 @@ fn find_offending_read(story: &Story, violation_line: usize) -> Option<(usize, &
         .max_by_key(|(answer_line, _)| *answer_line)
 }
 
-/// Among the writes up to `violation_line` with a term above `after_term`, finds the last one that
+/// Among the writes up to `violation_line` whose entries `is_match` accepts, finds the last one that
 /// was confirmed before `read_line`. Returns the line of its confirmation, and its name.
-fn find_last_confirmed_write(
-    story: &Story,
-    after_term: Term,
+fn find_last_confirmed_write<'a>(
+    story: &'a Story,
+    is_match: &dyn Fn(LogPosition) -> bool,
     read_line: usize,
     violation_line: usize,
-) -> Option<(usize, &str)> {
+) -> Option<(usize, &'a str)> {
     let mut confirmed_writes = Vec::new();
     for write in story.history().recent_requests(violation_line + 1) {
         if let Some(entry) = &write.entry
-            && entry.position.term > after_term
+            && is_match(entry.position)
             && let Some(confirmation_line) = find_success_line(story, write)
             && confirmation_line < read_line
         {

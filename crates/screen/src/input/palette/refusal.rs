@@ -21,7 +21,7 @@ const COMMON_CHANGES_MAX: usize = 2;
 /// Returns `problem`, the error for the line `typed`, with advice.
 ///
 /// An unknown line gets one guess, or else the most common commands. An abbreviation gets the name
-/// of the command that it was taken for. Any other error is returned unchanged.
+/// of the command that it was taken for. A phrase after a command gets a pointer to its help.
 pub(crate) fn explain_refusal(typed: &str, problem: &str, place: &CommandPlace<'_>) -> String {
     let typed = typed.trim().trim_start_matches(':');
     let (first_word, rest) = split_command_and_arguments(typed);
@@ -31,7 +31,8 @@ pub(crate) fn explain_refusal(typed: &str, problem: &str, place: &CommandPlace<'
         _ if first_word.is_empty() => return problem.to_owned(),
         Err(CommandLookupError::Unknown { .. } | CommandLookupError::WrongArguments { .. }) => None,
         Ok(line) if !line.is_translated && vocabulary.is_abbreviation(first_word) => Some(line.name),
-        Ok(_) | Err(_) => return problem.to_owned(),
+        Ok(line) => return point_to_help_if_phrase(typed, line.name, problem, place),
+        Err(_) => return problem.to_owned(),
     };
     let is_valid_syntax = parse_line(typed, &place.scope).is_ok();
 
@@ -60,6 +61,20 @@ pub(crate) fn explain_refusal(typed: &str, problem: &str, place: &CommandPlace<'
         return append_sentence(&explanation, &guess.to_string());
     }
     explanation
+}
+
+/// Adds the line that shows a command's forms, if its invalid arguments are a phrase, as in
+/// `wipe S3's disk`. An error about one word of a phrase does not say what to type instead.
+fn point_to_help_if_phrase(typed: &str, name: &str, problem: &str, place: &CommandPlace<'_>) -> String {
+    let is_word = |word: &str| word.len() > 2 && word.chars().all(char::is_alphabetic);
+    let (_, arguments) = split_command_and_arguments(typed);
+    let is_phrase = arguments.contains(' ') && arguments.split(' ').any(is_word);
+
+    let help_line = format!("help {name}");
+    if is_phrase && parse_line(typed, &place.scope).is_err() && place.accepts(&help_line) {
+        return append_sentence(problem, &format!("`{help_line}` shows its forms"));
+    }
+    problem.to_owned()
 }
 
 /// Returns e.g. ``Try `write x=1`, `crash leader`, `status` or `help commands` ``.

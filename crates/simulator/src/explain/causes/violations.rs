@@ -145,13 +145,22 @@ impl UnsafeStepTracker {
         }
     }
 
-    /// Returns the first committed entry that a server lacks although it must have it, and the
+    /// Returns a committed entry that a server lacks although it must have it, and the
     /// entry in its place.
     fn find_disputed_entries(&self, memory: &NarratorMemory) -> Vec<LogPosition> {
         let newest_win = memory.elections.newest_win();
 
-        for (&index, &term) in &self.committed_terms {
-            let committed = LogPosition::new(index, term);
+        // The violation's sentence is about a client's write if there is one, and not about a no-op.
+        let mut writes: Vec<_> = memory.applied.list_writes_from(LogIndex::GENESIS).collect();
+        writes.retain(|write| self.committed_terms.get(&write.position.index) == Some(&write.position.term));
+        writes.sort_by_key(|write| !write.is_confirmed);
+        let all_entries = self
+            .committed_terms
+            .iter()
+            .map(|(&index, &term)| LogPosition::new(index, term));
+
+        for committed in writes.iter().map(|write| write.position).chain(all_entries) {
+            let LogPosition { index, term } = committed;
             for server in memory.lifeline_states() {
                 let is_later_leader =
                     newest_win.is_some_and(|win| win.candidate == server.id && win.term > term);
@@ -245,6 +254,10 @@ impl UnsafeStepTracker {
                 line,
                 suspect_rules: SINGLE_VOTE_RULES,
             });
+        } else if !second_win.counted_voters().is_empty() {
+            // Each leader had its own voters, so no second vote has elected either.
+            self.latest_step
+                .take_if(|latest| matches!(latest.step, UnsafeStep::TwoVotes { .. }));
         }
 
         Some([second_win.win_line, first_win.win_line])

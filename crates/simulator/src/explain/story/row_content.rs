@@ -61,6 +61,8 @@ pub enum RowEventKind {
 pub struct ElectionSummary {
     /// The lowest term that a candidate has asked for.
     pub first_term: Term,
+    /// The term of the first campaign. A server that is behind can ask for a lower one later.
+    pub(super) opening_term: Term,
     /// The highest term that a candidate has asked for.
     pub last_term: Term,
     /// Each candidate with its latest term.

@@ -408,7 +408,7 @@ fn describe_violation(violation: &ExplainedViolation) -> Wordings {
 
     if violation.is_side_effect {
         return Wordings::from([
-            format!("An unsafe step: {title}. {detail}"),
+            format!("An unsafe step: {detail}. Violated: {title}"),
             "An unsafe step".to_owned(),
         ]);
     }

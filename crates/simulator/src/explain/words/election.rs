@@ -146,7 +146,13 @@ fn format_timeout_long_form(
         return format!("{candidate} was made to time out, and is now a candidate in term {term}");
     }
 
-    match (state.expired_timer_length, is_retry) {
+    // If an earlier timer has expired without an election, the silence was longer than this timer.
+    let timer_length = if state.has_skipped_election {
+        None
+    } else {
+        state.expired_timer_length
+    };
+    match (timer_length, is_retry) {
         (None, false) => format!("{candidate} timed out, and is now a candidate in term {term}"),
         (None, true) => format!("{candidate} did not win, so it tries again in term {term}"),
         (Some(timeout), false) => format!(

@@ -157,8 +157,13 @@ impl LossWriter<'_> {
 
     fn describe_conflicting_commit(&self, index: LogIndex) -> [String; 2] {
         let server = self.server;
-        let Some(missing) = self.find_missing_write(server.id, index) else {
-            let (status, name) = self.describe_write_or_entry(self.find_own_write(index), index);
+        let own_write = self.find_own_write(index);
+
+        // A write at the index of the conflict says more than a later one.
+        let missing = self.find_missing_write(server.id, index);
+        let Some(missing) = missing.filter(|write| write.position.index == index || own_write.is_none())
+        else {
+            let (status, name) = self.describe_write_or_entry(own_write, index);
             return [
                 format!("{status}, although another entry was committed in its place"),
                 format!("Two logs conflict at {name}"),

@@ -275,9 +275,7 @@ pub(crate) fn describe_quorum_lost(leader: ServerName<'_>, tally: &Tally, thresh
             "thesis §6.2",
         )
         .with_fact(format!("heard from recently, including itself: {responders}"))
-        .with_fact(format!(
-            "voters heard from within an election timeout: {responder_count}"
-        ))
+        .with_fact(format!("voters heard from recently: {responder_count}"))
         .with_fact(format!(
             "needed: {}",
             format_required_majorities(leader.names, &tally.configuration, threshold)

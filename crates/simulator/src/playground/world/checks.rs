@@ -477,10 +477,11 @@ impl SafetyChecks {
         if self.is_off {
             return;
         }
-        if let Err(violation) = self.checker.observe(fact)
-            && self.violated_properties.insert(violation.property)
-        {
-            self.report(violation);
+        if let Err(violation) = self.checker.observe(fact) {
+            self.report_once(violation);
+            if let Some(harm) = self.checker.take_accompanying_harm() {
+                self.report_once(harm);
+            }
         }
     }
 }

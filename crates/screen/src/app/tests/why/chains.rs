@@ -171,7 +171,7 @@ fn a_violation_without_harm_still_names_its_step() {
 
     let early = last_row(&["break persist-entries-before-acknowledging", "x=1", "wait 100ms"]);
     assert!(
-        early.starts_with("An unsafe step: Persist before acknowledging."),
+        early.starts_with("An unsafe step: ") && early.contains("Violated: Persist before acknowledging."),
         "{early}"
     );
 }

@@ -236,10 +236,19 @@ fn lost_data_names_the_broken_rule() {
 #[test]
 fn a_lost_write_that_was_committed_is_not_called_impossible_to_commit() {
     let script =
-        "break up-to-date-check; isolate 2; write x=1; wait 100ms; heal; elect 2; wait 300ms; wait 300ms";
-    let chain = explain_row(play(5, 42, script), "x=1");
-    assert_says(&chain, "which conflicts with the committed x=1");
+        "crash 3; write x=1; wait 100ms; crash 2; wipe 1; restart 3; elect 3; wait 300ms; wait 300ms";
+    let chain = explain_row(play(3, 42, script), "x=1");
+    assert_says(&chain, "the committed x=1");
     assert_omits(&chain, "never");
+}
+
+#[test]
+fn a_write_that_its_voters_keep_is_not_called_lost() {
+    let script =
+        "break up-to-date-check; isolate 2; write x=1; wait 100ms; heal; elect 2; wait 300ms; wait 300ms";
+    let rows = story_row_texts(&play(5, 42, script)).join("\n");
+    assert_says(&rows, "x=1 was confirmed, and the new leader S2 lacks it");
+    assert_omits(&rows, "lost");
 }
 
 #[test]

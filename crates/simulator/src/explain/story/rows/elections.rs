@@ -22,6 +22,7 @@ impl StoryRows {
     fn begin_election_row(&mut self, incoming: IncomingStoryLine<'_>, term: Term) -> usize {
         let election = ElectionSummary {
             first_term: term,
+            opening_term: term,
             last_term: term,
             ..ElectionSummary::default()
         };
@@ -150,7 +151,7 @@ impl StoryRows {
             let first_leaderless_term = if previous_won_term > Term::default() {
                 previous_won_term.number().saturating_add(1)
             } else {
-                election.first_term.number()
+                election.opening_term.number()
             };
             election.outsider = outsider;
             election.winner = Some(ElectionWinner {

@@ -150,16 +150,16 @@ impl StoryRows {
                 self.requests.mark_queued_writes_taken(*server, now);
             }
             (StoryEvent::Failed, Some(server)) => self.requests.mark_queued_writes_lost(server, Some(now)),
+            // A crashed server keeps what it has written, and so may one whose write is torn.
+            (StoryEvent::Action(Command::Crash(server) | Command::Tear(server)), _) => {
+                self.requests.mark_queued_writes_lost(*server, None);
+            }
             (
-                StoryEvent::Action(
-                    Command::Crash(server)
-                    | Command::CutPower(server)
-                    | Command::Tear(server)
-                    | Command::ReplaceDisk { node: server, .. },
-                ),
+                StoryEvent::Action(Command::CutPower(server) | Command::ReplaceDisk { node: server, .. }),
                 _,
             ) => {
                 self.requests.mark_queued_writes_lost(*server, None);
+                self.requests.cancel_saves_of_leader(*server);
             }
             _ => {}
         }

@@ -415,6 +415,15 @@ impl TrackedRequests {
         });
     }
 
+    /// Stops waiting for the copies that a leader was still saving when it lost its unsynced writes.
+    pub(super) fn cancel_saves_of_leader(&mut self, leader: NodeId) {
+        self.update_matching_requests(
+            LogIndex::GENESIS,
+            |_, request| request.saving_leader == Some(leader),
+            |_, request| request.saving_leader = None,
+        );
+    }
+
     /// Marks the requests as lost whose entries no log and no message has any more.
     pub(super) fn mark_vanished(&mut self, positions: &[LogPosition]) {
         for position in positions {
