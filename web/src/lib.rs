@@ -445,11 +445,7 @@ impl Lab {
 
     /// Returns the index of the story line with this ID, or `None` if the story has dropped it.
     fn find_story_line(&self, event: u32) -> Option<usize> {
-        let history = self.app.frame_input().story.history();
-        let index = history.count_retained_lines(event.into());
-        let is_retained =
-            index < history.lines().len() && history.line_number_in_run(index) == u64::from(event);
-        is_retained.then_some(index)
+        self.app.frame_input().story.find_line_by_number(event.into())
     }
 
     /// Lets the cluster run up to a virtual time at once, unless it stops before.

@@ -176,11 +176,3 @@ fn runs_execute_every_command_and_break_every_rule() {
 fn no_claim_is_false_in_ten_thousand_runs() {
     try_runs(0..10_000);
 }
-
-#[test]
-#[ignore = "temp"]
-fn temp_range() {
-    let range = std::env::var("SEEDS").unwrap();
-    let (first, end) = range.split_once("..").unwrap();
-    try_runs(first.parse().unwrap()..end.parse().unwrap());
-}

@@ -188,6 +188,14 @@ impl Story {
         self.history.as_deref().unwrap_or(&EMPTY)
     }
 
+    /// Returns the index of the line with this number in the run, or `None` if that line was dropped.
+    pub fn find_line_by_number(&self, number: u64) -> Option<usize> {
+        let history = self.history();
+        let index = history.count_retained_lines(number);
+        let is_retained = index < history.lines().len() && history.line_number_in_run(index) == number;
+        is_retained.then_some(index)
+    }
+
     pub(crate) fn rows(&self) -> &StoryRows {
         self.history().rows()
     }

@@ -3,7 +3,6 @@
 //! The judges read the cluster and the clients' requests. They ask the Story only for its claims.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use raft_consensus::types::{Configuration, NodeId};
 use raft_simulator::check::Property;
@@ -448,25 +447,10 @@ fn play_and_judge(seed: u64, court: &mut Court) {
         earlier_rows = rows;
     }
     judge_terminal(&mut keyboard, court);
-    if std::env::var("SHOW").is_ok() {
-        let frame = keyboard.app.frame_input();
-        for row in frame.story.rows().all() {
-            println!(
-                "{} {}",
-                row.time_and_server(usize::MAX).0,
-                row.describe_final_state()
-            );
-            if std::env::var("SHOW").unwrap() == "2" {
-                for line in &row.line_indices {
-                    println!("      {} {}", frame.story[*line].at, frame.story[*line].long);
-                }
-            }
-        }
-    } // TEMP
 }
 
 /// Asserts that no claim is false, and returns how often each kind was judged.
-fn judge_runs(seeds: Range<u64>) -> BTreeMap<&'static str, usize> {
+fn judge_runs(seeds: impl IntoIterator<Item = u64>) -> BTreeMap<&'static str, usize> {
     let mut court = Court::default();
     for seed in seeds {
         play_and_judge(seed, &mut court);
@@ -485,6 +469,12 @@ fn the_screen_makes_no_false_claim() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
+fn a_write_is_not_lost_while_a_message_or_a_crashed_server_has_it() {
+    judge_runs([79, 135, 279, 296, 312]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn the_screen_makes_no_false_claim_in_a_hundred_runs() {
     assert_eq!(judge_runs(0..100).len(), 19, "every judge must meet a claim");
 }
@@ -493,12 +483,4 @@ fn the_screen_makes_no_false_claim_in_a_hundred_runs() {
 #[ignore = "a wider search; tools/long-tests runs it"]
 fn the_screen_makes_no_false_claim_in_two_thousand_runs() {
     judge_runs(0..2000);
-}
-
-#[test]
-#[ignore = "temp"]
-fn temp_range() {
-    let range = std::env::var("SEEDS").unwrap();
-    let (first, end) = range.split_once("..").unwrap();
-    judge_runs(first.parse().unwrap()..end.parse().unwrap());
 }
