@@ -1,4 +1,4 @@
-//! What the prompt says about violations, and about the faults that lead to them.
+//! The sentences of the prompt about violations, and about the faults that lead to them.
 
 use std::fs;
 
@@ -129,7 +129,7 @@ fn of_two_leaders_the_one_with_the_replaced_value_answers_wrongly() {
 fn unreadable_disk_is_not_shown_as_an_empty_one() {
     let folder = tempfile::tempdir().unwrap();
     let arguments = ["--repl", "--seed", "42", "--nodes", "3", "--data-dir", "d"];
-    let type_in_folder = |lines: &str| piped(folder.path(), &arguments, lines.to_owned());
+    let type_in_folder = |lines: &str| piped(folder.path(), &arguments, lines);
     type_in_folder("write x=1\nwrite x=2\ncrash 1\n");
 
     let log = folder.path().join("d/S1/wal-0000000001.log");

@@ -68,7 +68,10 @@ fn assert_has_one_meaning(logs: &str, line: &str) -> Option<String> {
             assert_eq!(list_story_commands(ran), expected_commands, "{context}");
         } else {
             assert_eq!(ran.code, 2, "{context}");
-            assert!(join_words(&ran.error).contains(&refusal), "{refusal}\n{context}");
+
+            // The advice after the first sentence depends on what works at each entrance.
+            let problem = refusal.split(". ").next().unwrap();
+            assert!(join_words(&ran.error).contains(problem), "{refusal}\n{context}");
         }
     }
     (!refusal.is_empty()).then_some(refusal)

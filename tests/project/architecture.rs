@@ -212,9 +212,11 @@ const CRATES: &[Crate] = &[
                     "player",
                     "rehearsal",
                     "save",
+                    "teaching::possible",
                     "raft_consensus",
                     "raft_play_syntax",
                     "raft_server::machine",
+                    "raft_simulator::check::Property",
                     "raft_simulator::playground",
                 ],
                 never: &[

@@ -138,7 +138,7 @@ fn the_guide_breaks_a_rule_and_compares_two_runs() {
     reader.press("Space").sees("two leaders").sees("PAUSED");
 
     reader.step("Go back");
-    reader.press("u").sees("back to").sees_not("two leaders");
+    reader.press("u").sees("back to").sees_not("VIOLATION");
 
     reader.step("Try something else");
     reader.press("1");

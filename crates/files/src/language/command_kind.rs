@@ -98,6 +98,7 @@ command_kinds! {
 impl CommandKind {
     /// Returns the kind of the verb that gives a command of this kind. A local read has no verb of
     /// its own, but is a form of `read`.
+    #[must_use]
     pub const fn to_verb_kind(self) -> Self {
         match self {
             Self::LocalRead => Self::Read,

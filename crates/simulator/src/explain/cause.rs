@@ -186,7 +186,7 @@ pub struct ExplainedViolation {
     pub property: Property,
     /// The message of the failed check.
     pub detail: String,
-    /// What a client loses, e.g. `x=2 was confirmed, and the new leader S3 lacks it`.
+    /// The client's loss, e.g. `x=2 was confirmed, and the new leader S3 lacks it`.
     pub loss: Option<Wordings>,
     /// The rule that was off.
     pub rule: Option<Rule>,

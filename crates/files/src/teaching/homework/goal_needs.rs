@@ -180,7 +180,7 @@ fn may_get_snapshot(start: &ClusterView) -> bool {
     start.nodes.iter().any(has_snapshot) || compaction.entries.is_some() || compaction.weight.is_some()
 }
 
-/// Returns e.g. `"local-read" or "wipe" to `permit`, or a rule to `rules``.
+/// Returns e.g. `` "local-read" or "wipe" to `permit`, or a rule to `rules` ``.
 fn format_additions(kinds: &[CommandKind]) -> String {
     let (rule_kinds, other_kinds): (Vec<CommandKind>, Vec<CommandKind>) = kinds
         .iter()

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use raft_play_files::language::{LEADER, parse_server_word, split_command_and_arguments};
+use raft_play_files::language::{CommandLookupEntry, LEADER, parse_server_word, split_command_and_arguments};
 use raft_play_files::save::shipped_names;
 use raft_play_syntax::nearest::find_misspelled_name;
 use raft_play_syntax::spelling::is_same_name;
@@ -188,7 +188,7 @@ fn correct_first_word(typed: &str, place: &CommandPlace<'_>) -> Option<Guess> {
     }
 
     let entries = &vocabulary.lookup_entries;
-    let names = entries.iter().flat_map(|entry| entry.names());
+    let names = entries.iter().flat_map(CommandLookupEntry::names);
     if let Some(name) = find_misspelled_name(&first_word, names) {
         let line = join_command_line(name, arguments);
         if place.accepts(&line) {

@@ -94,8 +94,8 @@ impl<'a> FrameInput<'a> {
         request.verdict.name_mistake()
     }
 
-    /// Returns the style of the answer to a request. Only an answer that is known to be right is a
-    /// success, and the confirmation of a lost write is none.
+    /// Returns the style of the answer to a request. Only an answer that is known to be right is
+    /// drawn as a success. The confirmation of a lost write is not right.
     pub(crate) fn choose_answer_tone(&self, request: &ClientBar) -> SentenceTone {
         let write_status = self.find_tracked_write(request).map(TrackedRequest::status);
         let is_write_lost = matches!(write_status, Some(RequestStatus::Doomed | RequestStatus::Lost));

@@ -102,8 +102,8 @@ impl<'a> ClusterOutlook<'a> {
         let forecaster = VoteForecaster::new(self, candidate);
         let members = self.effective_configuration(candidate);
 
-        let voters = self.cluster.nodes.iter().filter(|node| members.is_voter(node.id));
-        let votes: VoteForecasts = voters
+        let voting_nodes = self.cluster.nodes.iter().filter(|node| members.is_voter(node.id));
+        let votes: VoteForecasts = voting_nodes
             .map(|voter| (voter.id, forecaster.forecast_vote(voter)))
             .collect();
 

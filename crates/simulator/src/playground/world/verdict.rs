@@ -18,7 +18,7 @@ use crate::playground::history::build_history_of_right_answers;
 /// Maximum number of requests among which an answer is searched. Each answer needs its own search.
 const SEARCHED_REQUESTS: usize = 200;
 
-/// What the checks say about an answer. Its client does not know this.
+/// The result of checking an answer. Its client does not know it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AnswerVerdict {
     /// A single server could have given the answer.

@@ -10,7 +10,7 @@ use raft_simulator::explain::story::{
     RequestStatus, RowContent, SentenceTone, StoryRow, TrackedRequest, unstyled_sentence_text,
 };
 use raft_simulator::explain::{
-    EventReason, ExplainedViolation, LeadershipSituation, RequestAnswer, RequestContent, StoryEvent,
+    EventReason, ExplainedViolation, LeadershipSituation, RequestAnswer, RequestContent, StoryEvent, Wordings,
 };
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, Command};
@@ -222,7 +222,7 @@ fn judge_violations(scene: &Scene<'_>, court: &mut Court) {
     });
 
     for (_, violation) in scene.violations() {
-        let loss = violation.loss.as_ref().map(|loss| loss.longest());
+        let loss = violation.loss.as_ref().map(Wordings::longest);
         let is_harm = violation.property.protects_clients();
         court.judge("sentence of a harm", loss.is_some() == is_harm, || {
             violation.detail.clone()

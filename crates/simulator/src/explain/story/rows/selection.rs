@@ -101,7 +101,7 @@ impl StoryRows {
     fn row_priority(&self, row_index: usize) -> RowPriority {
         let is_current_election = self.mergeable.election == Some(self.removed_count + row_index);
         match self.rows[row_index].latest_content() {
-            content if content.is_harm() => RowPriority::Harm,
+            RowContent::Violation(violation) if violation.property.protects_clients() => RowPriority::Harm,
 
             // While elections keep failing, that is the main news.
             RowContent::Election(election) if election.failure().is_some() && is_current_election => {
