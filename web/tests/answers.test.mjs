@@ -39,7 +39,7 @@ test("the details of an entry agree with its picture", async () => {
     await person.runs(1000, "write x=1", 500);
     for (const id of [1, 2, 3]) {
         await person.runs(`why ${id} 2`);
-        assert.match(await textOf(person, ".details"), /knows that it is committed/);
+        assert.match(await textOf(person, ".details"), /S2 committed it at .* as the leader of term 1/);
         assert.doesNotMatch(await textOf(person, ".details"), /not on disk yet/);
     }
     await person.leaves();

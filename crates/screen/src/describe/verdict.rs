@@ -3,7 +3,7 @@
 
 use raft_simulator::explain::story::RequestStatus;
 use raft_simulator::playground::{
-    BarEnd, ClientBar, ClusterView, Condition, NodeView, Place, RoleView, ServerName,
+    AnswerVerdict, BarEnd, ClientBar, ClusterView, Condition, NodeView, Place, RoleView, ServerName,
 };
 use serde::Serialize;
 
@@ -135,10 +135,10 @@ impl HiddenFactRemark {
         ))
     }
 
-    /// Returns e.g. `(“x is 1” is old)`, or `(“x is 1” is wrong: …)` with a level's `mistake`.
+    /// Returns e.g. `(“x is 1” is wrong: old)`, or `(“x is 1” is wrong)` if no more is known.
     pub(crate) fn for_wrong_answer(bar: &ClientBar, mistake: &str) -> Self {
         let answer = format!("“{}”", request::describe_outcome(bar));
-        if bar.verdict.name_mistake() == Some(mistake) {
+        if AnswerVerdict::Wrong.name_mistake() == Some(mistake) {
             return Self::new(answer, &format!("is {mistake}"), mistake);
         }
         Self([
