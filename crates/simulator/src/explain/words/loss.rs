@@ -73,10 +73,12 @@ impl LossWriter<'_> {
 
     /// Returns the write that the server has applied at an index.
     fn find_own_write(&self, index: LogIndex) -> Option<&AppliedWrite> {
+        // After wipes, two writes can have the same index and term.
+        let entry = self.memory.entry(self.server.id, index)?;
         let writes = self.memory.applied.list_writes_from(index);
         writes
             .take_while(|write| write.position.index == index)
-            .find(|write| self.memory.may_log_have(self.server.id, write.position))
+            .find(|write| write.position.term == entry.term && write.payload == entry.payload)
     }
 
     /// Returns e.g. `x=2`, or `None` if the server's entry at this index is not a known write.

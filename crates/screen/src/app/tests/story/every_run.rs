@@ -338,7 +338,7 @@ fn find_voters_with_write(request: &TrackedRequest, cluster: &ClusterView) -> Ve
     let members = most_advanced.log.configuration_at(most_advanced.commit);
 
     // Two leaders of one term can append different entries with the same position.
-    let value = name.rsplit('=').next().unwrap();
+    let last_word = |text: &str| text.rsplit(['=', ' ', '+']).next().map(str::to_owned);
     let mut voters = Vec::new();
     for node in cluster.nodes.iter().filter(|node| members.is_voter(node.id)) {
         if let Some(own) = node.log.entry(entry.position.index)
@@ -346,7 +346,7 @@ fn find_voters_with_write(request: &TrackedRequest, cluster: &ClusterView) -> Ve
             && own
                 .payload
                 .command()
-                .is_some_and(|command| command.ends_with(value.as_bytes()))
+                .is_some_and(|command| last_word(&String::from_utf8_lossy(command)) == last_word(name))
         {
             voters.push(node.id);
         }
@@ -470,7 +470,7 @@ fn the_screen_makes_no_false_claim() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn a_write_is_not_lost_while_a_message_or_a_crashed_server_has_it() {
-    judge_runs([79, 135, 279, 296, 312]);
+    judge_runs([79, 135, 279, 296, 312, 1498]);
 }
 
 #[test]
