@@ -50,7 +50,7 @@ const RECIPES: &[(&str, &[&str])] = &[
             "200ms",
             "e",
             "Enter",
-            "=S5 knows that it is committed",
+            "=S5 committed it at",
             "Esc Esc",
             "i",
             "=nextIndex",
@@ -162,7 +162,7 @@ const RECIPES: &[(&str, &[&str])] = &[
             "n",
             "100ms",
             ":read 2 x locally",
-            "=Reads see acknowledged writes",
+            "=the read at S2 has missed it",
         ],
     ),
     (
