@@ -20,7 +20,7 @@ use crate::common::every_command::random_command;
 /// A copy in manual mode ends after this number of heartbeats, because its time stands still.
 const MANUAL_HEARTBEATS: u32 = 6;
 
-/// The rule that is off in a twin. It is harmless until a client opens a session.
+/// The rule that is off in the control run. It is harmless until a client opens a session.
 pub const TWIN_RULE: Rule = Rule::SessionsInSnapshot;
 
 pub const fn ms(count: u64) -> Duration {
@@ -161,7 +161,7 @@ impl Run {
         &self.links.iter().rfind(|(from, _)| *from <= position).unwrap().1
     }
 
-    /// Gives a few commands, often also a write, and lets some time pass. The twin gets the same.
+    /// Gives a few commands, often also a write, and lets some time pass. The control run gets the same.
     pub fn advance(&mut self, twin: &mut Self) {
         for _ in 0..self.random.below(4) {
             let command = random_command(&mut self.random, &self.world.snapshot());
@@ -183,7 +183,7 @@ impl Run {
         self.wait(millis);
     }
 
-    /// True if the twin's extra loss has hit a message, or if its rule can matter.
+    /// True if the control run's extra loss has hit a message, or if its rule can matter.
     pub fn is_harmed(&self) -> bool {
         if self.can_twin_rule_matter() {
             return true;

@@ -28,7 +28,7 @@ const CANDIDATES_MAX: usize = 12;
 pub(super) enum Necessity {
     /// Without the command, the outcome does not happen.
     Needed,
-    /// Without the command, the outcome is the same, but only because unneeded commands stand in for it.
+    /// Without the command, the outcome is the same, but only because unneeded commands have the same effect.
     /// It counts as needed.
     Duplicated,
     /// Without the command, the outcome happens at another time or server.

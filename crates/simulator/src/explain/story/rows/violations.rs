@@ -18,7 +18,7 @@ pub(super) enum Damage {
 
 impl Damage {
     /// Returns `None` if the violation neither causes others nor follows from them.
-    fn of(violation: &ExplainedViolation) -> Option<Self> {
+    fn from_violation(violation: &ExplainedViolation) -> Option<Self> {
         match violation.property {
             Property::ProgramAnswers => None,
             Property::ReadsSeeAcknowledged => Some(Self::OneRead),
@@ -33,7 +33,7 @@ impl Damage {
 impl StoryRows {
     /// True if a violation can follow from a harm that already has a row.
     fn is_consequence(&self, violation: &ExplainedViolation) -> bool {
-        Damage::of(violation).is_some_and(|damage| Some(damage) <= self.worst_harm)
+        Damage::from_violation(violation).is_some_and(|damage| Some(damage) <= self.worst_harm)
     }
 
     /// If the incoming line is the consequence of a harm, returns the index of that harm's row.
@@ -98,7 +98,7 @@ impl StoryRows {
 
     /// Gives a row to a violation that a client can notice.
     fn record_harm(&mut self, incoming: IncomingStoryLine<'_>, violation: &ExplainedViolation) -> usize {
-        self.worst_harm = Damage::of(violation);
+        self.worst_harm = Damage::from_violation(violation);
         let harm = RowContent::Violation(violation.clone());
 
         // The violations of one event have the same position in the trace. They share a row, which

@@ -39,7 +39,7 @@ struct PlayedRun {
     command_lines: Vec<usize>,
 }
 
-/// What a row reports, as far as it must not depend on chance.
+/// The part of a row's outcome that must not depend on chance.
 #[derive(Debug)]
 enum Claim {
     Timeout,
