@@ -69,8 +69,16 @@ fn assert_has_one_meaning(logs: &str, line: &str) -> Option<String> {
         } else {
             assert_eq!(ran.code, 2, "{context}");
 
-            // The advice after the first sentence depends on what works at each entrance.
-            let problem = refusal.split(". ").next().unwrap();
+            // A file has no `help`, and the parser of RON scenes lies below the search that guesses.
+            let guess = if *entrance == "scene" {
+                refusal.split_once(". Did you mean")
+            } else {
+                None
+            };
+            let help = refusal
+                .rsplit_once(". ")
+                .filter(|(_, advice)| advice.contains("`help "));
+            let problem = guess.or(help).map_or(refusal.as_str(), |(problem, _)| problem);
             assert!(join_words(&ran.error).contains(problem), "{refusal}\n{context}");
         }
     }
