@@ -105,7 +105,7 @@ fn follow(name: &str) {
 }
 
 /// The commands in the previous release's manual whose output differs on purpose. Their exit codes stay.
-const REWORDED: &[&str] = &[];
+const REWORDED: &[&str] = &["raft-play lab 1 -- python3 raft.py", "raft-play --seed 42 --repl"];
 
 #[test]
 #[ignore = "it needs the history of the repository; tools/long-tests runs it"]

@@ -40,6 +40,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::Rule;
+use raft_consensus::quorum::Threshold;
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::explain::story::{RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text};
 use raft_simulator::explain::{AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, Wordings};
@@ -299,11 +300,11 @@ impl<'a> CauseChain<'a> {
         // Prefer a fault without a stand-in. Among equals, `max_by_key` returns the latest.
         let needed_faults = findings
             .needed_lines()
-            .filter(|line| !is_repair(self.story, *line));
+            .filter(|line| !is_repair(self.story, *line) && !findings.is_blameless(*line));
         let has_no_stand_in = |line: &usize| findings.necessity_of(*line) == Some(Necessity::Needed);
         let needed_fault = needed_faults.max_by_key(has_no_stand_in);
         let needed_step = needed_fault.map(|line| self.find_or_add_step(line).line);
-        let Some(recorded_cause) = self.blamed_line else {
+        let Some(recorded_cause) = self.blamed_line.filter(|line| !findings.is_blameless(*line)) else {
             self.blamed_line = needed_step;
             return;
         };
@@ -444,7 +445,7 @@ impl<'a> CauseChain<'a> {
         sections.split(',').next().unwrap_or_default()
     }
 
-    /// Describes a line as a step, e.g. `S1 appends x=1 to its log, and sends it`.
+    /// Describes a line as a step, e.g. `S1 appends x=1 to its log`.
     fn describe_line(&self, line: usize) -> String {
         let facts = self.story.line_facts(line);
         let story_line = &self.story[line];
@@ -474,7 +475,11 @@ impl<'a> CauseChain<'a> {
 
         match (&facts.event, story_line.node) {
             (StoryEvent::Won { term, votes }, Some(winner)) if votes.iter().any(|voter| *voter != winner) => {
-                describe_win(winner, *term, votes, names)
+                let win = describe_win(winner, *term, votes, names);
+                match facts.faults.threshold() {
+                    Threshold::Majority => win,
+                    Threshold::Half => format!("{win}, while the rule majority is off"),
+                }
             }
             (
                 StoryEvent::Appended {
@@ -483,11 +488,7 @@ impl<'a> CauseChain<'a> {
                     ..
                 },
                 Some(leader),
-            ) => format!(
-                "{} appends {} to its log, and sends it",
-                names.of(leader),
-                entry.name
-            ),
+            ) => format!("{} appends {} to its log", names.of(leader), entry.name),
             // The long text begins with a file name, which would hide the reason.
             (StoryEvent::Failed, _) => story_line.short.clone(),
             _ => {

@@ -20,7 +20,7 @@ use super::outcome::{Outcome, Recurrence};
 use crate::cluster::session::{Playable, RewindableCluster};
 use crate::cluster::story::Story;
 
-/// Maximum number of rows whose commands are left out. Each takes up to two replays.
+/// Maximum number of rows whose commands are left out. Each takes up to three replays.
 const CANDIDATES_MAX: usize = 12;
 
 /// How much an outcome has depended on a command.
@@ -37,9 +37,14 @@ pub(super) enum Necessity {
     Harmless,
 }
 
-/// The necessity of each command that replays could judge, by the index of its line.
+/// What replays have found out about commands, by the indices of their lines.
 #[derive(Default)]
-pub(super) struct ReplayFindings(BTreeMap<usize, Necessity>);
+pub(super) struct ReplayFindings {
+    necessities: BTreeMap<usize, Necessity>,
+    /// The commands without which the outcome is exactly the same, although no other command stands
+    /// in for them. Such a command can seem needed in a replay whose timing has shifted.
+    blameless_lines: BTreeSet<usize>,
+}
 
 /// The commands of one row, such as `crash 1,2`. They are left out together, as they are one step.
 struct Candidate {
@@ -84,6 +89,15 @@ impl ReplayFindings {
                 _ => alone,
             };
 
+            if alone == Recurrence::Identical && !is_repair {
+                let blameless_lines = &findings.blameless_lines | &lines;
+                let is_blameless = matches!(together, Recurrence::Identical | Recurrence::Similar)
+                    || outcome.find_in_replay(&mut replayer, &blameless_lines) == Recurrence::Identical;
+                if is_blameless {
+                    findings.blameless_lines = blameless_lines;
+                }
+            }
+
             let necessity = match (alone, together) {
                 (Recurrence::MissingWithPreviousWin, _) if !is_repair => {
                     distant_lines.extend(lines);
@@ -111,12 +125,13 @@ impl ReplayFindings {
     }
 
     fn set_necessity(&mut self, lines: impl IntoIterator<Item = usize>, necessity: Necessity) {
-        self.0.extend(lines.into_iter().map(|line| (line, necessity)));
+        self.necessities
+            .extend(lines.into_iter().map(|line| (line, necessity)));
     }
 
     /// Returns the necessity of the command at a line, or `None` if no replay has judged it.
     pub(super) fn necessity_of(&self, line: usize) -> Option<Necessity> {
-        self.0.get(&line).copied()
+        self.necessities.get(&line).copied()
     }
 
     pub(super) fn is_needed(&self, line: usize) -> bool {
@@ -124,6 +139,10 @@ impl ReplayFindings {
             self.necessity_of(line),
             Some(Necessity::Needed | Necessity::Duplicated)
         )
+    }
+
+    pub(super) fn is_blameless(&self, line: usize) -> bool {
+        self.blameless_lines.contains(&line)
     }
 
     /// True if a replay has had the outcome without the command at this line.
@@ -136,7 +155,10 @@ impl ReplayFindings {
 
     /// Returns the lines of the needed commands, oldest first.
     pub(super) fn needed_lines(&self) -> impl Iterator<Item = usize> {
-        self.0.keys().copied().filter(|line| self.is_needed(*line))
+        self.necessities
+            .keys()
+            .copied()
+            .filter(|line| self.is_needed(*line))
     }
 }
 

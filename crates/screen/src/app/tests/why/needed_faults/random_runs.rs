@@ -300,16 +300,15 @@ impl PlayedRun {
         other_rows.remove(position);
         coverage.blamed_commands += 1;
 
+        // A similar outcome, such as another stale read, can come by chance. So only the same one counts.
+        let real_line = &self.story[last_line];
         let has_outcome = |replay: &Story| {
-            let missing_claims = self.list_missing_claims(explanation, replay);
-            missing_claims.is_some_and(|claims| claims.is_empty())
+            let mut lines = replay.iter();
+            lines.any(|line| line.at == real_line.at && line.long == real_line.long)
         };
         let replay = self.replay_without_rows(&[blamed_row], last_line);
-        let real_line = &self.story[last_line];
-        let has_same_line = replay
-            .iter()
-            .any(|line| line.at == real_line.at && line.long == real_line.long);
-        if !has_same_line || !has_outcome(&replay) {
+        let missing_claims = self.list_missing_claims(explanation, &replay);
+        if !has_outcome(&replay) || !missing_claims.is_some_and(|claims| claims.is_empty()) {
             return None;
         }
 
@@ -445,6 +444,13 @@ fn why_names_the_needed_commands_and_broken_premises_of_forty_runs() {
 #[ignore = "slow; ./check runs it"]
 fn the_first_of_two_wipes_of_one_disk_is_not_blamed() {
     judge_random_runs(224..225);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_command_is_not_blamed_because_of_shifted_timing() {
+    judge_random_runs(1653..1654);
+    judge_random_runs(1967..1968);
 }
 
 #[test]
