@@ -322,6 +322,27 @@ fn describe_snapshot_transfer(
     ))
 }
 
+/// Returns the servers in the leader's term that have committed an entry which the leader lacks. They
+/// never delete it, so they don't catch up. Only a violation leads to this.
+fn list_diverged_followers(leader: &NodeView, cluster: &ClusterView) -> Vec<NodeId> {
+    if cluster.broken.is_empty() || leader.unknown.log {
+        return Vec::new();
+    }
+
+    let has_other_entry = |node: &NodeView| {
+        let terms = leader.log.term_at(node.commit).zip(node.log.term_at(node.commit));
+        node.commit > leader.log.last_index() || terms.is_some_and(|(leaders, own)| leaders != own)
+    };
+    let followers = cluster
+        .nodes
+        .iter()
+        .filter(|node| node.term == leader.term && !node.unknown.log);
+    followers
+        .filter(|node| has_other_entry(node))
+        .map(|node| node.id)
+        .collect()
+}
+
 /// Describes the only leader and its reach, e.g. `S1 leads term 2, and can reach all voters.`
 /// A membership change or a snapshot transfer takes precedence.
 fn describe_single_leader(
@@ -337,11 +358,19 @@ fn describe_single_leader(
     if let Some(text) = describe_joint_consensus_leader(leader, reach, reachable, names) {
         return vec![plain_part(text)];
     }
+
+    let main_clause = format!("{} leads term {}", names.of(leader.id), leader.term);
+    let diverged_followers = list_diverged_followers(leader, outlook.cluster);
+    if reach.is_enough && !diverged_followers.is_empty() {
+        let verb = choose_form(diverged_followers.len(), "has", "have");
+        let followers = names.format_list(&diverged_followers);
+        let text = format!("{main_clause}, but {followers} {verb} committed other entries.");
+        return vec![plain_part(text)];
+    }
     if let Some(text) = describe_snapshot_transfer(leader, reach, names) {
         return vec![plain_part(text)];
     }
 
-    let main_clause = format!("{} leads term {}", names.of(leader.id), leader.term);
     let reach_verb = reach.direction.contact_verb();
     let voter_count = reachable.format_out_of_total();
     if !reach.is_enough {

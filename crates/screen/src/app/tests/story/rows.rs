@@ -1,5 +1,7 @@
 //! The rows of the Story.
 
+use raft_simulator::explain::story::unstyled_sentence_text;
+
 use crate::app::tests::{current_line_index, play_spaced_commands, render_screen};
 use crate::state::action::Action;
 use crate::testing::Keyboard;
@@ -235,4 +237,26 @@ fn halves_are_enough_but_no_majority_while_that_rule_is_off() {
     let screen = render_screen(&mut keyboard, 120, 36);
     assert_eq!(screen.matches("2 of 4: enough").count(), 2, "{screen}");
     assert!(!screen.contains("a majority"), "{screen}");
+}
+
+#[test]
+fn the_headline_names_the_followers_that_have_committed_other_entries() {
+    let mut keyboard = Keyboard::with_leader(4, 42);
+    keyboard.run_commands(&[
+        "break majority",
+        "elect 1",
+        "wait 300ms",
+        "partition 1,2|3,4",
+        "elect 3",
+    ]);
+    keyboard.run_commands(&["wait 300ms", "write 1 x=1", "wait 300ms", "heal"]);
+    for _ in 0..5 {
+        keyboard.run_command("wait 300ms");
+    }
+
+    let headline = unstyled_sentence_text(&keyboard.app.frame_input().describe_situation());
+    assert!(
+        headline.ends_with("but S1 has committed other entries."),
+        "{headline}"
+    );
 }
