@@ -764,3 +764,23 @@ fn a_key_with_alt_does_not_act_on_the_cluster() {
         .sees("nothing to undo");
     person.types("q").leaves(0);
 }
+
+#[test]
+fn quitting_a_recording_leaves_the_last_save_alone() {
+    let recording = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/released/e7408841/recordings/step-down.ron"
+    );
+    let mut first = Person::starts(&["--load", recording]);
+    first.sees("S3").types("q").leaves(0);
+    assert!(!first.last_save().exists());
+
+    let mut worker = first.starts_again(&["--seed", "42", "--paused"]);
+    worker.sees("PAUSED").types(":crash 1\r").sees("You crash S1");
+    worker.types("q").leaves(0);
+    let work = std::fs::read_to_string(worker.last_save()).unwrap();
+
+    let mut second = worker.starts_again(&["--load", recording]);
+    second.sees("S3").types("q").leaves(0);
+    assert_eq!(std::fs::read_to_string(second.last_save()).unwrap(), work);
+}

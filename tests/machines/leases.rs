@@ -5,6 +5,7 @@ mod locks;
 
 use raft_play::Typed;
 use raft_play::fuzz::{self, Options};
+use raft_play::playground::{HostKind, Settings, World, WorldOptions, stored_nodes};
 
 use self::locks::Locks;
 
@@ -13,6 +14,32 @@ fn leases_are_equal_on_all_servers_through_snapshots_and_restarts() {
     for seed in 1..=3 {
         assert_eq!(fuzz::run::<Typed<Locks>>(seed, &Options::default()).failure, None);
     }
+}
+
+#[test]
+fn a_world_reopens_its_data_folder_which_names_no_machine() {
+    let folder = tempfile::tempdir().unwrap();
+    let open_world = || {
+        let options = WorldOptions {
+            nodes: 3,
+            seed: 1,
+            settings: Settings::default(),
+            host: HostKind::Inline,
+            data_dir: Some(folder.path().to_owned()),
+        };
+        World::<Typed<Locks>>::new(options).unwrap()
+    };
+
+    let mut world = open_world();
+    world.run_until(world.now().after(std::time::Duration::from_secs(1)));
+    let last_entry = world.snapshot().nodes[0].log.last_position();
+    assert_ne!(last_entry.index.number(), 0);
+    drop(world);
+
+    let description = std::fs::read_to_string(folder.path().join("cluster.ron")).unwrap();
+    assert!(!description.contains("machine"), "{description}");
+    assert_eq!(stored_nodes(folder.path()).unwrap(), Some(3));
+    assert_eq!(open_world().snapshot().nodes[0].log.last_position(), last_entry);
 }
 
 #[cfg(all(unix, feature = "tui"))]

@@ -47,6 +47,7 @@ fn the_screen_shows_what_real_servers_do() {
     person.types("q");
     person.leaves(0);
     assert!(person.printed().contains("--load"), "{}", person.printed());
+    assert!(!person.last_save().exists());
 
     let mut again = Person::starts(&["--load", recording]);
     again.resizes(140, 40);
