@@ -136,6 +136,21 @@ pub enum CliError {
 }
 
 impl CliError {
+    /// If a RON file has an unknown line, says what it may mean. That takes the screen's search.
+    #[cfg(feature = "tui")]
+    pub(crate) fn with_guess_for_unknown_line(mut self) -> Self {
+        use raft_play_screen::store::unknown_line::{add_guess_to_script_error, add_guess_to_syntax_error};
+
+        match &mut self {
+            Self::Save(SaveError::Syntax(error)) | Self::Document(DocumentError::Syntax(error)) => {
+                add_guess_to_syntax_error(error);
+            }
+            Self::Script(ScriptError::Format { source, .. }) => add_guess_to_script_error(source),
+            _ => {}
+        }
+        self
+    }
+
     /// Returns true if the reader of the output has closed the pipe. This is not an error, and no
     /// message can be printed.
     pub fn is_broken_pipe(&self) -> bool {

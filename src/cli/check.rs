@@ -168,7 +168,7 @@ fn check_lecture(
     out: &mut impl Write,
 ) -> Result<Vec<DocumentFindings>, CliError> {
     if let Some(markdown) = raft_play_screen::store::markdown::text_of(save_folders, name) {
-        let markdown = markdown.map_err(CliError::Usage)?;
+        let markdown = markdown.map_err(|error| CliError::Usage(error.to_string()))?;
         return Ok(vec![check_markdown_lecture(save_folders, name, &markdown, out)?]);
     }
 

@@ -160,6 +160,9 @@ impl CommandLine {
                 folder.display()
             ));
         }
+
+        #[cfg(feature = "tui")]
+        let result = result.map_err(CliError::with_guess_for_unknown_line);
         result
     }
 

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::language::{StoredCommand, StoredCommands, locate_and_check_commands};
+use raft_play_files::language::{
+    CommandSyntaxError, StoredCommand, StoredCommands, locate_and_check_commands,
+};
 use raft_play_files::lesson::{CommandKind, ConditionError};
 use raft_play_files::save;
 use raft_play_files::save::scalar::{List, Seconds, neutralised};
@@ -227,7 +229,7 @@ impl Experiment {
             KIND.check_version(version, name).map_err(to_error)?;
         }
         let file = ExperimentFile::parse(text)
-            .map_err(|error| to_error(SyntaxError::of(&error, text, name, EXAMPLE).into()))?;
+            .map_err(|error| to_error(SyntaxError::from_command_error(error, text, name, EXAMPLE).into()))?;
 
         let field_error = |field: &'static str, problem: String| DocumentError::Part {
             name: name.to_owned(),
@@ -264,7 +266,7 @@ impl Experiment {
 
 impl<'a> ExperimentFile<'a> {
     /// Deserializes the file, checks its commands, and records the line of each.
-    fn parse(text: &'a str) -> ron::error::SpannedResult<Self> {
+    fn parse(text: &'a str) -> Result<Self, CommandSyntaxError> {
         let mut file: Self = save::ron_options().from_str(text)?;
 
         let axis_values = file.vary.iter_mut().flat_map(|axis| axis.values.iter_mut());

@@ -69,16 +69,11 @@ fn assert_has_one_meaning(logs: &str, line: &str) -> Option<String> {
         } else {
             assert_eq!(ran.code, 2, "{context}");
 
-            // A file has no `help`, and the parser of RON scenes lies below the search that guesses.
-            let guess = if *entrance == "scene" {
-                refusal.split_once(". Did you mean")
-            } else {
-                None
-            };
+            // A file has no `help`.
             let help = refusal
                 .rsplit_once(". ")
                 .filter(|(_, advice)| advice.contains("`help "));
-            let problem = guess.or(help).map_or(refusal.as_str(), |(problem, _)| problem);
+            let problem = help.map_or(refusal.as_str(), |(problem, _)| problem);
             assert!(join_words(&ran.error).contains(problem), "{refusal}\n{context}");
         }
     }

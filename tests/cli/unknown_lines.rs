@@ -367,3 +367,21 @@ fn a_phrase_after_a_command_leads_to_its_help() {
     let output = super::lost_disks::output_of(3, "wipe S3's disk");
     assert!(output.contains("`help wipe` shows its forms"), "{output}");
 }
+
+#[test]
+fn unknown_line_in_a_ron_file_gets_a_guess() {
+    let commands = r#"[(at: 1, do: "delete disk 2")]"#;
+    let folder = folder_with(&[
+        ("scene.ron", format!("(nodes: 3, then: {commands})")),
+        ("script.ron", format!("(commands: {commands})")),
+    ]);
+    for ran in [
+        run(&folder, "run scene.ron"),
+        run(&folder, "check scene.ron"),
+        run(&folder, "run --commands script.ron"),
+        piped(&folder, &["--repl"], "load scene.ron"),
+    ] {
+        let output = format!("{}{}", ran.out, ran.error);
+        assert_eq!(list_suggested_lines(&output), ["wipe 2"], "{output}");
+    }
+}

@@ -23,7 +23,7 @@ use raft_play_screen::hosts::event_loop::{ScreenOptions, play};
 use raft_play_screen::hosts::terminal::Mouse;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::host::Refusal;
+use raft_play_screen::store::host::StoreError;
 use raft_play_screen::store::simulated::{SimulatedFiles, Store};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
@@ -467,20 +467,20 @@ impl Store for Collapsing {
         panic!("the shelf collapsed");
     }
 
-    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
-        Err(name.to_owned())
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, StoreError> {
+        Err(StoreError::Host(name.to_owned()))
     }
 
-    fn save_run(&mut self, name: &str, _: &SavedRun, _: Overwrite) -> Result<WrittenOutput, Refusal> {
-        Err(Refusal::Failed(name.to_owned()))
+    fn save_run(&mut self, name: &str, _: &SavedRun, _: Overwrite) -> Result<WrittenOutput, StoreError> {
+        Err(StoreError::Host(name.to_owned()))
     }
 
-    fn save_automatic(&mut self, _: &str, _: &SavedRun) -> Result<PathBuf, String> {
+    fn save_automatic(&mut self, _: &str, _: &SavedRun) -> Result<PathBuf, StoreError> {
         println!("saved before the end");
         Ok(PathBuf::new())
     }
 
-    fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, String>> {
+    fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, StoreError>> {
         None
     }
 
@@ -488,8 +488,8 @@ impl Store for Collapsing {
         name.into()
     }
 
-    fn write(&mut self, path: &Path, _: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Exists(path.to_owned()))
+    fn write(&mut self, path: &Path, _: &str, _: Overwrite) -> Result<PathBuf, StoreError> {
+        Err(StoreError::Exists(path.to_owned()))
     }
 
     fn seed(&self) -> u64 {

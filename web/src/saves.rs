@@ -27,7 +27,7 @@ pub fn restore_save(row_name: &str, text: &str) -> Result<(), String> {
             "Another save is called “{row_name}” by now. Delete that one first."
         ));
     }
-    write_save(strip_own_mark(row_name), text)
+    write_save(strip_own_mark(row_name), text).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use raft_play_files::teaching::slides::{PictureError, data_in, is_markdown_lectu
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::host::Refusal;
+use raft_play_screen::store::host::StoreError;
 use raft_play_screen::store::simulated::Store;
 use raft_simulator::playground::MachineVtable;
 
@@ -128,28 +128,30 @@ impl Store for BrowserStore {
     }
 
     /// Loads an upload, a save in the browser, or a built-in scene.
-    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, StoreError> {
         if self.means_file_dialog(name) {
-            return Err("Enter shows the files of this computer".to_owned());
+            return Err(StoreError::Host(
+                "Enter shows the files of this computer".to_owned(),
+            ));
         }
 
         let text = self.read_upload(name).or_else(|| read_save_of_row(name));
         let run = match text {
             Some(text) => SavedRun::parse(&text, name, MachineVtable::key_value()),
             None if Path::new(name).extension().is_some() => {
-                return Err(format!(
+                return Err(StoreError::Host(format!(
                     "`{name}` is a file on a computer. Drop it on this page to open it."
-                ));
+                )));
             }
             None => built_in_saves().load_run(name),
         };
 
         run.map_err(|error| match error {
             // The page lists its scenes itself.
-            SaveError::Unknown { name, hint, .. } => {
-                format!("There is no scene called `{name}`.{hint} “Scenes” shows all.")
-            }
-            error => error.to_string(),
+            SaveError::Unknown { name, hint, .. } => StoreError::Host(format!(
+                "There is no scene called `{name}`.{hint} “Scenes” shows all."
+            )),
+            error => error.into(),
         })
     }
 
@@ -181,7 +183,7 @@ impl Store for BrowserStore {
     }
 
     /// Returns the text of the uploaded file with this name, if it is a Markdown lecture.
-    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, StoreError>> {
         self.read_upload(name)
             .filter(|text| is_markdown_lecture(name, text))
             .map(Ok)
@@ -207,7 +209,7 @@ impl Store for BrowserStore {
         Some((name.to_owned(), digest(&text)))
     }
 
-    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
+    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), StoreError> {
         let notes = Box::new(notes.clone());
         self.requests
             .borrow_mut()
@@ -217,10 +219,10 @@ impl Store for BrowserStore {
 
     /// Intercepts the row for the file dialog: asks the page to show the dialog, and returns a
     /// prompt as the error.
-    fn check_ready(&self, name: &str) -> Result<(), String> {
+    fn check_ready(&self, name: &str) -> Result<(), StoreError> {
         if self.means_file_dialog(name) {
             self.requests.borrow_mut().push_back(PageActionRequest::Open);
-            return Err("Choose a file. It opens at once.".to_owned());
+            return Err(StoreError::Host("Choose a file. It opens at once.".to_owned()));
         }
         Ok(())
     }
@@ -232,9 +234,8 @@ impl Store for BrowserStore {
         name: &str,
         run: &SavedRun,
         overwrite: Overwrite,
-    ) -> Result<WrittenOutput, Refusal> {
-        let to_refusal = |error: SaveError| Refusal::Failed(error.to_string());
-        let text = run.text(save::BYTES_MAX).map_err(to_refusal)?;
+    ) -> Result<WrittenOutput, StoreError> {
+        let text = run.text(save::BYTES_MAX)?;
 
         let has_save_extension = Path::new(name)
             .extension()
@@ -246,28 +247,28 @@ impl Store for BrowserStore {
         }
 
         // `target` is only called to reject invalid and reserved names.
-        built_in_saves().target(name).map_err(to_refusal)?;
+        built_in_saves().target(name)?;
         if overwrite == Overwrite::Ask && browser::read_item(&storage_key_for_save(name)).is_some() {
-            return Err(Refusal::Exists(PathBuf::from(name)));
+            return Err(StoreError::Exists(PathBuf::from(name)));
         }
         if let Some(Err(reason)) = self.load_automatic(name) {
-            return Err(Refusal::Failed(format!(
+            return Err(StoreError::Host(format!(
                 "A save that can't be read is not replaced. {reason}"
             )));
         }
 
-        write_save(name, &text).map_err(Refusal::Failed)?;
+        write_save(name, &text)?;
         record_save_date(name);
         Ok(PathBuf::from(format_row_name(name)).into())
     }
 
-    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, StoreError>> {
         let text = browser::read_item(&storage_key_for_save(name))?;
-        Some(SavedRun::parse(&text, name, MachineVtable::key_value()).map_err(|error| error.to_string()))
+        Some(SavedRun::parse(&text, name, MachineVtable::key_value()).map_err(StoreError::from))
     }
 
-    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
-        let text = run.text(save::BYTES_MAX).map_err(|error| error.to_string())?;
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, StoreError> {
+        let text = run.text(save::BYTES_MAX)?;
         write_save(name, &text)?;
         Ok(PathBuf::from(name))
     }
@@ -283,7 +284,7 @@ impl Store for BrowserStore {
     }
 
     /// Asks the page to download the text as a file. The returned path is only for messages.
-    fn write(&mut self, path: &Path, text: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
+    fn write(&mut self, path: &Path, text: &str, _: Overwrite) -> Result<PathBuf, StoreError> {
         let name = path
             .file_name()
             .unwrap_or_default()
@@ -296,14 +297,16 @@ impl Store for BrowserStore {
         Ok(Path::new("your downloads").join(name))
     }
 
-    fn course_progress(&self) -> Option<Result<String, String>> {
+    fn course_progress(&self) -> Option<Result<String, StoreError>> {
         browser::read_item(COURSE_PROGRESS_KEY).map(Ok)
     }
 
-    fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
+    fn keep_course_progress(&mut self, text: &str) -> Result<(), StoreError> {
         let is_written = browser::write_item(COURSE_PROGRESS_KEY, text);
         if !is_written {
-            return Err("this browser refuses. The address names your step".to_owned());
+            return Err(StoreError::Host(
+                "this browser refuses. The address names your step".to_owned(),
+            ));
         }
         Ok(())
     }
@@ -331,12 +334,13 @@ impl Slots for BrowserHistorySlots {
         Some(String::from_utf8_lossy(prefix).into_owned())
     }
 
-    fn write(&self, name: &str, text: &str) -> Result<(), String> {
+    fn write(&self, name: &str, text: &str) -> Result<(), StoreError> {
         write_save(name, text)
     }
 
-    fn rename(&self, from: &str, to: &str) -> Result<(), String> {
-        let text = browser::read_item(&storage_key_for_save(from)).ok_or("another tab has moved the save")?;
+    fn rename(&self, from: &str, to: &str) -> Result<(), StoreError> {
+        let text = browser::read_item(&storage_key_for_save(from))
+            .ok_or_else(|| StoreError::Host("another tab has moved the save".to_owned()))?;
         self.write(to, &text)?;
         self.remove(from);
         Ok(())
@@ -451,13 +455,15 @@ pub(crate) fn storage_key_for_save(name: &str) -> String {
     format!("{SAVE_KEY_PREFIX}{name}")
 }
 
-/// Writes a save to `localStorage`. The error is a message for the user.
-pub(crate) fn write_save(name: &str, text: &str) -> Result<(), String> {
+/// Writes a save to `localStorage`.
+pub(crate) fn write_save(name: &str, text: &str) -> Result<(), StoreError> {
     let is_written = browser::write_item(&storage_key_for_save(name), text);
     if is_written {
         Ok(())
     } else {
-        Err("This browser has no room for it. Save a file instead, for example as `cluster.ron`.".to_owned())
+        Err(StoreError::Host(
+            "This browser has no room for it. Save a file instead, for example as `cluster.ron`.".to_owned(),
+        ))
     }
 }
 
@@ -470,12 +476,12 @@ mod tests {
         let mut store = BrowserStore::default();
         let save = store.load_run("figure-8", &Watcher::default()).unwrap();
         assert_eq!(
-            store.save_run("mine", &save, Overwrite::Ask),
-            Ok(PathBuf::from("mine").into())
+            store.save_run("mine", &save, Overwrite::Ask).unwrap(),
+            PathBuf::from("mine").into()
         );
         assert!(matches!(
             store.save_run("mine", &save, Overwrite::Ask),
-            Err(Refusal::Exists(_))
+            Err(StoreError::Exists(_))
         ));
         assert_eq!(store.load_run("mine", &Watcher::default()).unwrap(), save);
         assert_eq!(store.list()[0].name, "mine");
@@ -550,7 +556,8 @@ mod tests {
     fn a_file_must_be_dropped_first() {
         let error = BrowserStore::default()
             .load_run("mine.ron", &Watcher::default())
-            .unwrap_err();
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("Drop it on this page"), "{error}");
     }
 
@@ -560,7 +567,7 @@ mod tests {
         let save = store.load_run("figure-8", &Watcher::default()).unwrap();
         for name in ["", "last", "<b>"] {
             let saved = store.save_run(name, &save, Overwrite::Ask);
-            assert!(matches!(saved, Err(Refusal::Failed(_))), "{name}: {saved:?}");
+            assert!(matches!(saved, Err(StoreError::Save(_))), "{name}: {saved:?}");
         }
     }
 }

@@ -50,7 +50,8 @@ pub use self::names::ServerNameResolver;
 pub use self::reading::LineReading;
 pub use self::rule::{parse_rule, parse_whole_rule};
 pub use self::stored_command::{
-    StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_and_check_commands,
+    CommandSyntaxError, StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand,
+    locate_and_check_commands,
 };
 pub use self::synonyms::{CommandSynonym, means, unclear_phrase};
 pub use self::typed_request::correct_typed_request;

@@ -17,3 +17,4 @@ pub mod open;
 mod preview;
 pub mod simulated;
 pub(crate) mod typed_path;
+pub mod unknown_line;

@@ -15,7 +15,7 @@ use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::host::Refusal;
+use raft_play_screen::store::host::StoreError;
 use raft_play_screen::store::simulated::{SimulatedFiles, Store};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
@@ -73,24 +73,25 @@ impl Store for SceneStore {
         Vec::new()
     }
 
-    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
-        let scene = save::shipped(name).ok_or_else(|| format!("there is no scene `{name}`"))?;
-        scene.map(SavedRun::from).map_err(|error| error.to_string())
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, StoreError> {
+        let scene =
+            save::shipped(name).ok_or_else(|| StoreError::Host(format!("there is no scene `{name}`")))?;
+        Ok(scene?.into())
     }
 
-    fn save_run(&mut self, _: &str, _: &SavedRun, _: Overwrite) -> Result<WrittenOutput, Refusal> {
-        Err(Refusal::Failed("not in this test".to_owned()))
+    fn save_run(&mut self, _: &str, _: &SavedRun, _: Overwrite) -> Result<WrittenOutput, StoreError> {
+        Err(StoreError::Host("not in this test".to_owned()))
     }
 
-    fn save_automatic(&mut self, name: &str, _: &SavedRun) -> Result<PathBuf, String> {
+    fn save_automatic(&mut self, name: &str, _: &SavedRun) -> Result<PathBuf, StoreError> {
         Ok(name.into())
     }
 
-    fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, String>> {
+    fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, StoreError>> {
         None
     }
 
-    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
+    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), StoreError> {
         self.0.borrow_mut().push(notes.clone());
         Ok(())
     }
@@ -99,8 +100,8 @@ impl Store for SceneStore {
         name.into()
     }
 
-    fn write(&mut self, _: &Path, _: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Failed("not in this test".to_owned()))
+    fn write(&mut self, _: &Path, _: &str, _: Overwrite) -> Result<PathBuf, StoreError> {
+        Err(StoreError::Host("not in this test".to_owned()))
     }
 
     fn seed(&self) -> u64 {

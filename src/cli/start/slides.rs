@@ -163,7 +163,7 @@ mod with_screen {
         name: &str,
     ) -> Result<Vec<CompiledLecture>, CliError> {
         if let Some(text) = raft_play_screen::store::markdown::text_of(save_folders, name) {
-            let text = text.map_err(CliError::Usage)?;
+            let text = text.map_err(|error| CliError::Usage(error.to_string()))?;
             return Ok(vec![raft_play_screen::store::markdown::read_file(
                 save_folders,
                 name,

@@ -61,6 +61,24 @@ pub struct StoredCommandError {
     pub problem: String,
 }
 
+/// A syntax error in a RON text that has commands.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CommandSyntaxError {
+    /// The mistake and its position.
+    pub error: SpannedError,
+    /// The typed line, if the mistake is that no command fits it. The screen can guess its meaning.
+    pub unknown_line: Option<String>,
+}
+
+impl From<SpannedError> for CommandSyntaxError {
+    fn from(error: SpannedError) -> Self {
+        Self {
+            error,
+            unknown_line: None,
+        }
+    }
+}
+
 impl From<Command> for StoredCommand {
     fn from(command: Command) -> Self {
         Self {
@@ -151,7 +169,7 @@ impl StoredCommand {
 
     /// Returns an error if the command could not be valid in any cluster. `offset` is the command's
     /// byte offset in `file_text`.
-    fn check_syntax(&self, file_text: &str, offset: usize) -> Result<(), SpannedError> {
+    fn check_syntax(&self, file_text: &str, offset: usize) -> Result<(), CommandSyntaxError> {
         match &self.spelling {
             CommandSpelling::Released(_) => Ok(()),
             CommandSpelling::Wrong(ron) => {
@@ -161,19 +179,22 @@ impl StoredCommand {
                 ron_options().from_str::<Command>(&isolated_text)?;
                 Ok(())
             }
-            CommandSpelling::Typed(line) => {
-                check_typed_line(line).map_err(|message| build_error_at_offset(message, file_text, offset))
+            CommandSpelling::Typed(line) if line.contains(is_unsafe_to_print) || line.contains('\n') => {
+                let message = "a command is one line without control characters".to_owned();
+                Err(build_error_at_offset(message, file_text, offset).into())
             }
+            CommandSpelling::Typed(line) => find_verb(line).map(drop).map_err(|error| {
+                let is_unknown = matches!(
+                    error,
+                    CommandLookupError::Unknown { .. } | CommandLookupError::WrongArguments { .. }
+                );
+                CommandSyntaxError {
+                    error: build_error_at_offset(error.to_string(), file_text, offset),
+                    unknown_line: is_unknown.then(|| line.clone()),
+                }
+            }),
         }
     }
-}
-
-/// Checks that a typed command is a single line with a known verb. Its arguments are not checked.
-fn check_typed_line(line: &str) -> Result<(), String> {
-    if line.contains(is_unsafe_to_print) || line.contains('\n') {
-        return Err("a command is one line without control characters".to_owned());
-    }
-    find_verb(line).map(drop).map_err(|error| error.to_string())
 }
 
 /// Returns the verb of a typed line in either reading. A doubtful line is refused when it is
@@ -201,7 +222,7 @@ fn build_error_at_offset(message: String, file_text: &str, offset: usize) -> Spa
 pub fn locate_and_check_commands<'a>(
     stored_commands: impl IntoIterator<Item = &'a mut StoredCommand>,
     file_text: &str,
-) -> Result<(), SpannedError> {
+) -> Result<(), CommandSyntaxError> {
     let newline_offsets: Vec<usize> = file_text.match_indices('\n').map(|(offset, _)| offset).collect();
 
     for command in stored_commands {

@@ -10,6 +10,7 @@ use ron::error::{Error, SpannedError};
 
 use super::format::NodeFile;
 use super::text::TextError;
+use crate::language::CommandSyntaxError;
 
 /// A mistake in a RON text, with its position.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -23,9 +24,19 @@ pub struct SyntaxError {
     pub column: usize,
     /// Description of the mistake.
     pub problem: String,
+    /// See [`CommandSyntaxError::unknown_line`].
+    pub unknown_line: Option<String>,
 }
 
 impl SyntaxError {
+    /// Like [`of`](Self::of), for a text that has commands.
+    pub fn from_command_error(error: CommandSyntaxError, text: &str, name: &str, example: &str) -> Self {
+        Self {
+            unknown_line: error.unknown_line,
+            ..Self::of(&error.error, text, name, example)
+        }
+    }
+
     /// Converts an error of the RON parser to a message for the user. `name` identifies the file,
     /// and `example` is the shortest valid text of its kind.
     pub fn of(error: &SpannedError, text: &str, name: &str, example: &str) -> Self {
@@ -50,6 +61,7 @@ impl SyntaxError {
             line: problem.line,
             column: problem.column,
             problem: problem.what,
+            unknown_line: None,
         }
     }
 }

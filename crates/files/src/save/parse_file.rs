@@ -31,7 +31,7 @@ pub(super) fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveEr
         Ok(file) => file,
         Err(error) => match try_parse_as_version_1(&header, text, name)? {
             Some(file) => file,
-            None => return Err(SyntaxError::of(&error, text, name, SHORTEST_SAVE).into()),
+            None => return Err(SyntaxError::from_command_error(error, text, name, SHORTEST_SAVE).into()),
         },
     };
 
@@ -88,7 +88,7 @@ fn migrate_version_1(text: &str, name: &str) -> Result<SaveFile, String> {
     };
     reject_oversized_numbers(&migrated).map_err(|number| number.problem)?;
     typed::deserialize_save_file(&migrated)
-        .map_err(|error| SyntaxError::of(&error, &migrated, name, SHORTEST_SAVE).problem)
+        .map_err(|error| SyntaxError::from_command_error(error, &migrated, name, SHORTEST_SAVE).problem)
 }
 
 /// Parses only the header fields of a save, e.g. `(version: 2, nodes: 5)`, and rejects versions

@@ -7,14 +7,13 @@ use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
     Command, HostKind, ImageError, ServerNames, TimedCommand, World, WorldImage,
 };
-use ron::error::SpannedError;
 
 use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{Save, SaveError, from_ron};
 use crate::language::{
-    ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, locate_and_check_commands,
-    split_command_and_arguments,
+    CommandSyntaxError, ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand,
+    locate_and_check_commands, split_command_and_arguments,
 };
 use crate::lesson::{ConditionError, LectureNote, SceneNote, StepFile};
 use crate::rehearsal::Rehearsal;
@@ -29,7 +28,7 @@ impl Rehearsal {
 
 /// Deserializes a save, e.g. `(nodes: 5)`. Also checks the syntax of its commands, and records
 /// their line numbers for error messages.
-pub(super) fn deserialize_save_file(text: &str) -> Result<SaveFile, SpannedError> {
+pub(super) fn deserialize_save_file(text: &str) -> Result<SaveFile, CommandSyntaxError> {
     let mut file: SaveFile = from_ron(text)?;
 
     let note_commands = file.notes.iter_mut().flat_map(|note| &mut note.orders);

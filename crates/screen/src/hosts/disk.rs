@@ -26,7 +26,7 @@ use raft_simulator::playground::MachineVtable;
 
 use crate::cluster::progress::{Watcher, Work};
 use crate::state::view::OpenRow;
-use crate::store::host::{Refusal, Store};
+use crate::store::host::{Store, StoreError};
 use crate::store::typed_path::expand_typed_path;
 
 /// Maximum size of saves that have a preview, in bytes.
@@ -45,12 +45,12 @@ impl Store for SaveFolders {
         super::listing::list_saves_as_open_dialog_rows(self)
     }
 
-    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, StoreError> {
         let name = expand_typed_path(name);
         if self.is_large(&name) {
             load_save_with_cancellable_wait(self.clone(), name, watcher)
         } else {
-            SaveFolders::load_run(self, &name).map_err(|error| error.to_string())
+            SaveFolders::load_run(self, &name).map_err(StoreError::from)
         }
     }
 
@@ -69,14 +69,12 @@ impl Store for SaveFolders {
 
     /// Rejects standard input, pipes and devices. Reading a pipe would block until its writer
     /// closes it.
-    fn check_ready(&self, name: &str) -> Result<(), String> {
+    fn check_ready(&self, name: &str) -> Result<(), StoreError> {
         let name = expand_typed_path(name);
         let path = Path::new(&name);
         let is_special_file = || path.exists() && !path.is_file() && !path.is_dir();
         if name == STDIN || is_special_file() {
-            return Err(format!(
-                "{name} is not a file. Only `raft-play --load` reads pipes"
-            ));
+            return Err(StoreError::NotAFile(name));
         }
         Ok(())
     }
@@ -94,16 +92,16 @@ impl Store for SaveFolders {
         }
     }
 
-    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, StoreError>> {
         let path = self.automatic(name)?;
         if !path.exists() {
             return None;
         }
-        Some(SaveFolders::load_run(self, name).map_err(|error| error.to_string()))
+        Some(SaveFolders::load_run(self, name).map_err(StoreError::from))
     }
 
-    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
-        self.write_automatic(name, run).map_err(|error| error.to_string())
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, StoreError> {
+        self.write_automatic(name, run).map_err(StoreError::from)
     }
 
     fn save_run(
@@ -111,18 +109,18 @@ impl Store for SaveFolders {
         name: &str,
         run: &SavedRun,
         overwrite: Overwrite,
-    ) -> Result<WrittenOutput, Refusal> {
-        let path = self.target(&expand_typed_path(name)).map_err(to_refusal)?;
+    ) -> Result<WrittenOutput, StoreError> {
+        let path = self.target(&expand_typed_path(name))?;
 
         // Check this first. Otherwise the user would wait for a long run to be serialized before
         // being asked whether to replace the file.
         if overwrite == Overwrite::Ask && path.is_file() {
             // Don't ask about a file that can't be replaced anyway.
-            OutputKind::Save.check_replaceable(&path).map_err(to_refusal)?;
-            return Err(Refusal::Exists(path));
+            OutputKind::Save.check_replaceable(&path)?;
+            return Err(StoreError::Exists(path));
         }
 
-        let written = self.write_run(&path, run, overwrite).map_err(to_refusal)?;
+        let written = self.write_run(&path, run, overwrite)?;
         Self::remember(self, &written.path);
         Ok(written)
     }
@@ -136,8 +134,8 @@ impl Store for SaveFolders {
         }
     }
 
-    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        save::write_text(path, text, overwrite).map_err(to_refusal)
+    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, StoreError> {
+        save::write_text(path, text, overwrite).map_err(StoreError::from)
     }
 
     fn write_output(
@@ -146,8 +144,8 @@ impl Store for SaveFolders {
         path: &Path,
         text: &str,
         overwrite: Overwrite,
-    ) -> Result<WrittenOutput, Refusal> {
-        SaveFolders::write_output(self, kind, path, text, overwrite).map_err(to_refusal)
+    ) -> Result<WrittenOutput, StoreError> {
+        SaveFolders::write_output(self, kind, path, text, overwrite).map_err(StoreError::from)
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, DocumentError>> {
@@ -155,7 +153,7 @@ impl Store for SaveFolders {
         Lecture::in_file(&expand_typed_path(name))
     }
 
-    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, StoreError>> {
         let name = expand_typed_path(name);
         let path = Path::new(&name);
 
@@ -169,8 +167,9 @@ impl Store for SaveFolders {
             Ok(text) if is_markdown_lecture(&name, &text) => Some(Ok(text)),
             // The file may be too large for a lecture because an earlier release wrote a save
             // under this name. So report the error only if it doesn't load as a save either.
-            Err(error) if has_markdown_extension(&name) && self.load(&name).is_err() => {
-                Some(Err(format!("{name}: {error}")))
+            Err(source) if has_markdown_extension(&name) && self.load(&name).is_err() => {
+                let path = path.to_owned();
+                Some(Err(SaveError::Text { path, source }.into()))
             }
             Ok(_) | Err(_) => None,
         }
@@ -232,28 +231,29 @@ impl Store for SaveFolders {
         Some((save_name.to_owned(), stamp))
     }
 
-    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
+    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), StoreError> {
         super::speaker::write_speaker_notes_file(self, notes)
     }
 
-    fn course_progress(&self) -> Option<Result<String, String>> {
+    fn course_progress(&self) -> Option<Result<String, StoreError>> {
         let path = self
             .automatic(COURSE_PROGRESS_FILE)
             .filter(|path| path.exists())?;
         let text = read_text(&path, PREVIEWED_MAX);
-        Some(text.map_err(|error| format!("{}: {error}", path.display())))
+        Some(text.map_err(|source| SaveError::Text { path, source }.into()))
     }
 
-    fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
-        let path = self
-            .automatic(COURSE_PROGRESS_FILE)
-            .ok_or(SaveError::NoPlace.to_string())?;
-        let describe_error = |error: std::io::Error| format!("{}: {error}", path.display());
+    fn keep_course_progress(&mut self, text: &str) -> Result<(), StoreError> {
+        let path = self.automatic(COURSE_PROGRESS_FILE).ok_or(SaveError::NoPlace)?;
+        let to_error = |source| StoreError::Write {
+            path: path.clone(),
+            source,
+        };
 
         if let Some(folder) = path.parent() {
-            std::fs::create_dir_all(folder).map_err(describe_error)?;
+            std::fs::create_dir_all(folder).map_err(to_error)?;
         }
-        save::place::put_unsynced(&path, text).map_err(describe_error)
+        save::place::put_unsynced(&path, text).map_err(to_error)
     }
 
     fn seed(&self) -> u64 {
@@ -267,7 +267,7 @@ fn load_save_with_cancellable_wait(
     save_folders: SaveFolders,
     name: String,
     watcher: &Watcher,
-) -> Result<SavedRun, String> {
+) -> Result<SavedRun, StoreError> {
     let (sender, receiver) = crossbeam_channel::bounded(1);
     let load = move || {
         // Sending fails if the user has cancelled.
@@ -276,22 +276,20 @@ fn load_save_with_cancellable_wait(
     thread::Builder::new()
         .name("load".to_owned())
         .spawn(load)
-        .map_err(|error| format!("can't start a thread to load the save: {error}"))?;
+        .map_err(StoreError::NoThread)?;
 
     let mut work = Work::new(watcher, "opening a large save", VirtualTime::default());
     loop {
         match receiver.recv_timeout(CANCEL_POLL_INTERVAL) {
-            Ok(result) => return result.map_err(|error| error.to_string()),
-            Err(RecvTimeoutError::Disconnected) => {
-                return Err("internal error: loading the save panicked".to_owned());
-            }
+            Ok(result) => return result.map_err(StoreError::from),
+            Err(RecvTimeoutError::Disconnected) => return Err(StoreError::LoaderPanicked),
             Err(RecvTimeoutError::Timeout) => {}
         }
 
         let should_continue = work.goes_on(VirtualTime::default());
         if !should_continue {
             // The thread still finishes reading the file, and its result is dropped.
-            return Err("Stopped. The save was not opened".to_owned());
+            return Err(StoreError::Cancelled);
         }
     }
 }
@@ -300,13 +298,6 @@ fn load_save_with_cancellable_wait(
 fn find_file_replaced_by_saving(save_folders: &SaveFolders, name: &str) -> Option<PathBuf> {
     let path = save_folders.target(&expand_typed_path(name)).ok()?;
     path.is_file().then_some(path)
-}
-
-fn to_refusal(error: SaveError) -> Refusal {
-    match error {
-        SaveError::Exists { path } => Refusal::Exists(path),
-        other => Refusal::Failed(other.to_string()),
-    }
 }
 
 /// Returns a random seed for a new cluster, with up to six digits.
@@ -339,7 +330,7 @@ mod tests {
 
         let cancelling_watcher = Watcher::new(Clock::STOPPED, |_| false);
         let error = Store::load_run(&save_folders, name, &cancelling_watcher).unwrap_err();
-        assert!(error.starts_with("Stopped."), "{error}");
+        assert!(matches!(error, StoreError::Cancelled), "{error}");
 
         let patient_watcher = Watcher::default();
         assert_eq!(

@@ -12,7 +12,7 @@ use raft_play_files::save::{Overwrite, SaveError, SaveFolders};
 
 use super::listing::format_local_time;
 use crate::store::history::Slots;
-use crate::store::simulated::Store;
+use crate::store::host::{Store, StoreError};
 
 /// Maximum size of all automatic saves on a disk, in bytes.
 const HISTORY_BYTES_MAX: u64 = 512 << 20;
@@ -22,15 +22,13 @@ const LOCK_ATTEMPTS: u32 = 500;
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Returns the path of the automatic save `name`, or an error if there is no state folder.
-fn slot_path(save_folders: &SaveFolders, name: &str) -> Result<PathBuf, String> {
-    save_folders
-        .automatic(name)
-        .ok_or_else(|| SaveError::NoPlace.to_string())
+fn slot_path(save_folders: &SaveFolders, name: &str) -> Result<PathBuf, StoreError> {
+    Ok(save_folders.automatic(name).ok_or(SaveError::NoPlace)?)
 }
 
-fn describe_write_error(path: &Path, source: io::Error) -> String {
+fn to_write_error(path: &Path, source: io::Error) -> StoreError {
     let path = path.to_owned();
-    SaveError::Write { path, source }.to_string()
+    SaveError::Write { path, source }.into()
 }
 
 impl Slots for SaveFolders {
@@ -49,20 +47,20 @@ impl Slots for SaveFolders {
         Some(String::from_utf8_lossy(&bytes).into_owned())
     }
 
-    fn write(&self, name: &str, text: &str) -> Result<(), String> {
+    fn write(&self, name: &str, text: &str) -> Result<(), StoreError> {
         let path = slot_path(self, name)?;
         if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder).map_err(|source| describe_write_error(&path, source))?;
+            fs::create_dir_all(folder).map_err(|source| to_write_error(&path, source))?;
         }
 
-        save::write_text(&path, text, Overwrite::Replace).map_err(|error| error.to_string())?;
+        save::write_text(&path, text, Overwrite::Replace)?;
         Ok(())
     }
 
-    fn rename(&self, from: &str, to: &str) -> Result<(), String> {
+    fn rename(&self, from: &str, to: &str) -> Result<(), StoreError> {
         let new_path = slot_path(self, to)?;
         let old_path = slot_path(self, from)?;
-        fs::rename(old_path, &new_path).map_err(|source| describe_write_error(&new_path, source))
+        fs::rename(old_path, &new_path).map_err(|source| to_write_error(&new_path, source))
     }
 
     fn remove(&self, name: &str) {

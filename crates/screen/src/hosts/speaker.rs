@@ -10,6 +10,8 @@ use raft_play_files::teaching::lecture::SpeakerNotes;
 use raft_play_system::process::memory_of;
 use serde::{Deserialize, Serialize};
 
+use crate::store::host::StoreError;
+
 /// Version of the file format. The lecture and `raft-play notes` must use the same one.
 const VERSION: u32 = 1;
 
@@ -62,12 +64,11 @@ pub fn now_ms() -> u64 {
 pub(crate) fn write_speaker_notes_file(
     save_folders: &SaveFolders,
     notes: &SpeakerNotes,
-) -> Result<(), String> {
-    let format_error = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
+) -> Result<(), StoreError> {
     let save_folders_path = save_folders.own_speaker_notes_file().map(PathBuf::from);
     let path = save_folders_path
         .or_else(notes_file_path)
-        .ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;
+        .ok_or_else(|| StoreError::SpeakerNotes("set XDG_STATE_HOME or HOME".to_owned()))?;
 
     let contents = Shared {
         version: VERSION,
@@ -75,9 +76,10 @@ pub(crate) fn write_speaker_notes_file(
         written_ms: now_ms(),
         notes: notes.clone(),
     };
-    let json = serde_json::to_string(&contents).map_err(|error| format_error(error.to_string()))?;
+    let json =
+        serde_json::to_string(&contents).map_err(|error| StoreError::SpeakerNotes(error.to_string()))?;
     save::place::put_unsynced(&path, &json)
-        .map_err(|error| format_error(format!("{}: {error}", path.display())))
+        .map_err(|error| StoreError::SpeakerNotes(format!("{}: {error}", path.display())))
 }
 
 /// Deletes the notes file, which tells `raft-play notes` that this lecture is over. Leaves the file

@@ -7,6 +7,7 @@ use std::time::Duration;
 use raft_simulator::playground::{BranchId, Moment};
 
 use super::history::{RunToSave, SaveHash, SaveReceipt, Slots};
+use super::host::StoreError;
 use crate::cluster::clock::Clock;
 
 /// Time between a change by the user and its automatic save.
@@ -61,7 +62,7 @@ pub(crate) struct Autosaver {
 
 /// A save that is being written in the background.
 struct PendingSave {
-    receiver: Receiver<Result<SaveReceipt, String>>,
+    receiver: Receiver<Result<SaveReceipt, StoreError>>,
     started_at: Duration,
 }
 
@@ -167,7 +168,7 @@ impl Autosaver {
     }
 
     /// Records the result of the pending save. `result` is `None` if the job ended without one.
-    fn finish_background_save(&mut self, result: Option<Result<SaveReceipt, String>>) {
+    fn finish_background_save(&mut self, result: Option<Result<SaveReceipt, StoreError>>) {
         let started_at = self.pending_save.take().map(|pending| pending.started_at);
         self.total_cost = self.now().saturating_sub(started_at.unwrap_or_default());
 
@@ -177,7 +178,7 @@ impl Autosaver {
                 self.continued_version = receipt.version;
                 None
             }
-            Some(Err(reason)) => Some(reason),
+            Some(Err(error)) => Some(error.to_string()),
             None => Some("the thread that saves has failed".to_owned()),
         };
         self.record_end_of_save(failure);

@@ -10,7 +10,7 @@ use raft_play_files::teaching::slides::LectureExportError;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{ImageError, WorldError};
 
-use super::host::Refusal;
+use super::host::StoreError;
 use super::typed_path::quote_typed_path;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::servers::ONLY_KEY_VALUE;
@@ -21,9 +21,8 @@ pub(crate) enum FileError {
     /// The file exists, and was left as it is.
     #[error("{} already exists. Choose another name", .0.display())]
     Exists(PathBuf),
-    /// The host's store has failed. A `Store` words its own errors.
-    #[error("{0}")]
-    Host(String),
+    #[error(transparent)]
+    Store(StoreError),
     /// A name or a file's content is invalid.
     #[error("{0}")]
     Invalid(String),
@@ -173,11 +172,11 @@ impl FileError {
     }
 }
 
-impl From<Refusal> for FileError {
-    fn from(refusal: Refusal) -> Self {
-        match refusal {
-            Refusal::Exists(path) => Self::Exists(path),
-            Refusal::Failed(reason) => Self::Host(reason),
+impl From<StoreError> for FileError {
+    fn from(error: StoreError) -> Self {
+        match error {
+            StoreError::Exists(path) => Self::Exists(path),
+            error => Self::Store(error),
         }
     }
 }

@@ -12,10 +12,10 @@ use std::any::Any;
 use raft_play_files::digest::digest;
 use raft_play_files::save::folders::{LAST, PREVIOUS, SPARE};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{SavedRun, ron_options};
+use raft_play_files::save::{SaveError, SavedRun, ron_options};
 use serde::{Deserialize, Serialize};
 
-use super::host::Store;
+use super::host::{Store, StoreError};
 use crate::state::view::OpenRow;
 
 /// Maximum number of automatic saves, besides `last`.
@@ -35,10 +35,10 @@ pub trait Slots: Send + Sync {
     fn read(&self, name: &str, max_bytes: usize) -> Option<String>;
 
     /// Replaces a save atomically.
-    fn write(&self, name: &str, text: &str) -> Result<(), String>;
+    fn write(&self, name: &str, text: &str) -> Result<(), StoreError>;
 
     /// Renames a save. The name `to` must be free.
-    fn rename(&self, from: &str, to: &str) -> Result<(), String>;
+    fn rename(&self, from: &str, to: &str) -> Result<(), StoreError>;
 
     /// Deletes a save.
     fn remove(&self, name: &str);
@@ -208,7 +208,7 @@ impl dyn Slots {
 
     /// Saves a run as `last`. Other work in `last` moves into the history. If saving fails, the
     /// history is as before.
-    pub(crate) fn save_as_last(&self, to_save: &RunToSave) -> Result<SaveReceipt, String> {
+    pub(crate) fn save_as_last(&self, to_save: &RunToSave) -> Result<SaveReceipt, StoreError> {
         let (text, version) = self.serialize_with_metadata(to_save)?;
         let _lock = self.lock();
 
@@ -259,13 +259,10 @@ impl dyn Slots {
     }
 
     /// Returns the text of a save, with the metadata in its first line, and the version of its work.
-    fn serialize_with_metadata(&self, to_save: &RunToSave) -> Result<(String, Option<SaveHash>), String> {
+    fn serialize_with_metadata(&self, to_save: &RunToSave) -> Result<(String, Option<SaveHash>), StoreError> {
         let (max_save_bytes, _) = self.limits();
         let max_body_bytes = max_save_bytes.saturating_sub(METADATA_BYTES as u64);
-        let body = to_save
-            .run
-            .text(max_body_bytes)
-            .map_err(|error| error.to_string())?;
+        let body = to_save.run.text(max_body_bytes)?;
 
         let metadata = SaveMetadata {
             work: to_save.is_work.then(|| SaveHash::from_text(&body)),
@@ -275,7 +272,7 @@ impl dyn Slots {
         };
         let metadata_text = ron_options()
             .to_string(&metadata)
-            .map_err(|error| error.to_string())?;
+            .map_err(|error| SaveError::Unsavable(error.to_string()))?;
 
         Ok((format!("{METADATA_PREFIX}{metadata_text}\n{body}"), metadata.work))
     }
@@ -311,7 +308,7 @@ impl dyn Slots {
     }
 
     /// Makes a version that is already saved the first one of the history, which is named `previous`.
-    pub(crate) fn move_version_to_front_of_history(&self, version: SaveHash) -> Result<(), String> {
+    pub(crate) fn move_version_to_front_of_history(&self, version: SaveHash) -> Result<(), StoreError> {
         let _lock = self.lock();
         self.compact_and_prune_history();
 
@@ -328,7 +325,7 @@ impl dyn Slots {
                 let text = self
                     .find_last_with_version(version)
                     .and_then(|name| self.read(name, usize::MAX))
-                    .ok_or("its save is gone")?;
+                    .ok_or(StoreError::Gone)?;
                 self.make_room_at_front()
                     .and_then(|()| self.write(&history_name(0), &text))
             }
@@ -339,13 +336,13 @@ impl dyn Slots {
     }
 
     /// Renames a save to `previous`, after shifting the history to make room.
-    fn move_to_front(&self, name: &str) -> Result<(), String> {
+    fn move_to_front(&self, name: &str) -> Result<(), StoreError> {
         self.make_room_at_front()?;
         self.rename(name, &history_name(0))
     }
 
     /// Frees the name `previous`, by shifting each save before the first gap back by one.
-    fn make_room_at_front(&self) -> Result<(), String> {
+    fn make_room_at_front(&self) -> Result<(), StoreError> {
         let first_gap = (0..PIECES_MAX)
             .find(|&index| !self.save_exists(&history_name(index)))
             .unwrap_or(PIECES_MAX);

@@ -1,18 +1,20 @@
 //! The interface to a host's file storage.
 
+use std::io;
 use std::path::{Path, PathBuf};
 
 use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
-use raft_play_files::save::{DocumentError, Overwrite, SaveFolders, SavedRun};
+use raft_play_files::save::{DocumentError, Overwrite, SaveError, SaveFolders, SavedRun};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::slides::PictureError;
 use raft_simulator::playground::MachineVtable;
 
 use super::error::FileError;
+use super::unknown_line::add_guess_to_syntax_error;
 use crate::cluster::progress::Watcher;
 use crate::state::view::OpenRow;
 
@@ -32,7 +34,7 @@ pub trait Store {
     }
 
     /// Returns an error if opening this file could block the program, as a pipe does.
-    fn check_ready(&self, _name: &str) -> Result<(), String> {
+    fn check_ready(&self, _name: &str) -> Result<(), StoreError> {
         Ok(())
     }
 
@@ -45,7 +47,7 @@ pub trait Store {
     fn remember(&self, _name: &str) {}
 
     /// Loads a save from the list, or another one that the user named. The watcher can stop it.
-    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String>;
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, StoreError>;
 
     /// Stores a save under a name.
     fn save_run(
@@ -53,13 +55,13 @@ pub trait Store {
         name: &str,
         run: &SavedRun,
         overwrite: Overwrite,
-    ) -> Result<WrittenOutput, Refusal>;
+    ) -> Result<WrittenOutput, StoreError>;
 
     /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
-    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>>;
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, StoreError>>;
 
     /// Replaces an automatic save. Returns its path.
-    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String>;
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, StoreError>;
 
     /// Returns the lecture in this file, or `None` if it is something else.
     fn lecture(&self, _name: &str) -> Option<Result<Lecture, DocumentError>> {
@@ -67,7 +69,7 @@ pub trait Store {
     }
 
     /// Returns the Markdown lecture in this file, or `None` if it is something else.
-    fn read_markdown_lecture(&self, _name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, _name: &str) -> Option<Result<String, StoreError>> {
         None
     }
 
@@ -98,17 +100,17 @@ pub trait Store {
     }
 
     /// Passes the speaker notes of a lecture on to another window.
-    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), String> {
+    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), StoreError> {
         Ok(())
     }
 
     /// Returns the stored progress in the course, or `None` if there is none.
-    fn course_progress(&self) -> Option<Result<String, String>> {
+    fn course_progress(&self) -> Option<Result<String, StoreError>> {
         None
     }
 
     /// Stores the progress in the course.
-    fn keep_course_progress(&mut self, _text: &str) -> Result<(), String> {
+    fn keep_course_progress(&mut self, _text: &str) -> Result<(), StoreError> {
         Ok(())
     }
 
@@ -116,7 +118,7 @@ pub trait Store {
     fn path(&self, name: &str, extension: &str) -> PathBuf;
 
     /// Writes a file.
-    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, StoreError>;
 
     /// Writes a file that can be written again. On a disk, the user's edits of it are kept in a copy.
     fn write_output(
@@ -125,7 +127,7 @@ pub trait Store {
         path: &Path,
         text: &str,
         overwrite: Overwrite,
-    ) -> Result<WrittenOutput, Refusal> {
+    ) -> Result<WrittenOutput, StoreError> {
         self.write(path, text, overwrite).map(WrittenOutput::from)
     }
 
@@ -133,13 +135,60 @@ pub trait Store {
     fn seed(&self) -> u64;
 }
 
-/// Why a file was not written. No file was changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
-    /// The file exists.
+/// Why a host could not read or write a file. No file was changed.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreError {
+    /// The file exists, and must not be replaced.
+    #[error("{} already exists", .0.display())]
     Exists(PathBuf),
-    /// Another reason, as a message for the user.
-    Failed(String),
+    /// A save can't be read or written.
+    #[error(transparent)]
+    Save(SaveError),
+    /// Another file can't be written.
+    #[error("{}: {source}", path.display())]
+    Write {
+        /// The file.
+        path: PathBuf,
+        /// The reason.
+        source: io::Error,
+    },
+    /// The name is that of a pipe or a device.
+    #[error("{0} is not a file. Only `raft-play --load` reads pipes")]
+    NotAFile(String),
+    /// The user has stopped the loading of a large save.
+    #[error("Stopped. The save was not opened")]
+    Cancelled,
+    /// The thread for a large save can't start.
+    #[error("can't start a thread to load the save: {0}")]
+    NoThread(io::Error),
+    /// That thread has ended without a result.
+    #[error("internal error: loading the save panicked")]
+    LoaderPanicked,
+    /// The thread that writes a save has ended without a result.
+    #[error("The thread that saves has failed")]
+    SaverPanicked,
+    /// Another window has removed an automatic save.
+    #[error("its save is gone")]
+    Gone,
+    /// The speaker notes can't be passed on, for this reason.
+    #[error("`raft-play notes` can't follow this lecture: {0}")]
+    SpeakerNotes(String),
+    /// A failure that only this host knows, such as a browser without room. The host words it.
+    #[error("{0}")]
+    Host(String),
+}
+
+impl From<SaveError> for StoreError {
+    fn from(error: SaveError) -> Self {
+        match error {
+            SaveError::Exists { path } => Self::Exists(path),
+            SaveError::Syntax(mut error) => {
+                add_guess_to_syntax_error(&mut error);
+                Self::Save(error.into())
+            }
+            error => Self::Save(error),
+        }
+    }
 }
 
 /// True if `name` opens a save.

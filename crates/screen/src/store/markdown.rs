@@ -17,7 +17,7 @@ use raft_simulator::playground::{ClusterView, Command, MachineVtable, ServerName
 use ratatui::layout::Rect;
 
 use super::error::FileError;
-use super::host::{Store, can_load};
+use super::host::{Store, StoreError, can_load};
 use super::lookup::is_included_name;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
@@ -182,7 +182,7 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
 }
 
 /// Returns the scope of a line in a lecture or a script, for the key-value store and the usual names.
-fn build_script_scope(cluster: &ClusterView) -> CommandScope<'_> {
+pub(super) fn build_script_scope(cluster: &ClusterView) -> CommandScope<'_> {
     CommandScope {
         names: ServerNames::usual(),
         machine_vtable: MachineVtable::key_value(),
@@ -220,7 +220,7 @@ pub(crate) fn apply_view_command(
 }
 
 /// Returns the Markdown lecture with this name, or `None` if the name means something else.
-pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>> {
+pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, StoreError>> {
     if let Some(file_text) = store.read_markdown_lecture(name) {
         return Some(file_text);
     }
@@ -246,7 +246,9 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
     };
 
     let environment = LectureCompileEnvironment {
-        load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
+        load_save: &|save_name| {
+            load_save_in_folder(store, &folder, save_name).map_err(|error| error.to_string())
+        },
         read_picture: &read_picture,
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
         is_received: false,
@@ -263,7 +265,9 @@ pub fn with_compile_host<T>(
 ) -> T {
     let folder = find_lecture_folder(store, name);
     callback(&LectureCompileEnvironment {
-        load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
+        load_save: &|save_name| {
+            load_save_in_folder(store, &folder, save_name).map_err(|error| error.to_string())
+        },
         read_picture: &|_| Err(PictureError::Missing),
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
         is_received: false,
@@ -289,7 +293,7 @@ fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Op
 }
 
 /// Loads the save that a lecture in `folder` calls `save_name`.
-fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Result<SavedRun, String> {
+fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Result<SavedRun, StoreError> {
     let path = resolve_save_path(store, folder, save_name);
     store.check_ready(&path)?;
 

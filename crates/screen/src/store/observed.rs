@@ -7,7 +7,7 @@ use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
-use raft_play_files::save::{Fingerprint, Overwrite};
+use raft_play_files::save::{Fingerprint, Overwrite, SaveError};
 
 use super::error::{FileError, UnsupportedError};
 use super::files::{ClusterSource, ExportFiles, OpenedCluster, SaveFiles, Screenshot, TaskFiles};
@@ -48,7 +48,7 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
         let mut bytes = Vec::new();
         Recorder::new(&mut bytes)
             .and_then(|mut recorder| recorder.write(world.observations()))
-            .map_err(|error| FileError::Host(error.to_string()))?;
+            .map_err(|error| SaveError::Unsavable(error.to_string()))?;
         let text = String::from_utf8(bytes).expect("a recording is RON");
         Ok(self
             .store

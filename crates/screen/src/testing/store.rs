@@ -19,7 +19,7 @@ use raft_simulator::playground::MachineVtable;
 use crate::cluster::progress::Watcher;
 use crate::state::view::OpenRow;
 use crate::store::history::Slots;
-use crate::store::host::{Refusal, Store};
+use crate::store::host::{Store, StoreError};
 
 /// Maps file names to their contents. Clones share the same files.
 #[derive(Clone, Default)]
@@ -51,21 +51,21 @@ impl Store for MemoryStore {
         self.lock_files().keys().map(row).collect()
     }
 
-    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, StoreError> {
         let run = match (self.read_file(name), save::shipped(name)) {
             (Some(text), _) => SavedRun::parse(&text, name, MachineVtable::key_value()),
             (None, Some(scene)) => scene.map(SavedRun::from),
-            (None, None) => return Err(format!("there is no save `{name}`")),
+            (None, None) => return Err(StoreError::Host(format!("there is no save `{name}`"))),
         };
-        run.map_err(|error| error.to_string())
+        Ok(run?)
     }
 
-    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, StoreError>> {
         self.read_file(name)
             .map(|_| self.load_run(name, &Watcher::default()))
     }
 
-    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, StoreError>> {
         if !has_markdown_extension(name) {
             return None;
         }
@@ -87,7 +87,7 @@ impl Store for MemoryStore {
         name: &str,
         run: &SavedRun,
         overwrite: Overwrite,
-    ) -> Result<WrittenOutput, Refusal> {
+    ) -> Result<WrittenOutput, StoreError> {
         self.write_output(
             OutputKind::Save,
             Path::new(name),
@@ -96,7 +96,7 @@ impl Store for MemoryStore {
         )
     }
 
-    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, StoreError> {
         self.write_file(name, &run.text(BYTES_MAX).unwrap());
         Ok(name.into())
     }
@@ -108,10 +108,10 @@ impl Store for MemoryStore {
         }
     }
 
-    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, StoreError> {
         let name = path.to_str().unwrap();
         if overwrite == Overwrite::Ask && self.read_file(name).is_some() {
-            return Err(Refusal::Exists(path.to_owned()));
+            return Err(StoreError::Exists(path.to_owned()));
         }
 
         self.write_file(name, text);
@@ -132,13 +132,13 @@ impl Slots for MemoryStore {
         Some(self.lock_files().get(name)?.chars().take(max_length).collect())
     }
 
-    fn write(&self, name: &str, text: &str) -> Result<(), String> {
+    fn write(&self, name: &str, text: &str) -> Result<(), StoreError> {
         self.write_file(name, text);
         Ok(())
     }
 
-    fn rename(&self, from: &str, to: &str) -> Result<(), String> {
-        let text = self.lock_files().remove(from).ok_or("no such save")?;
+    fn rename(&self, from: &str, to: &str) -> Result<(), StoreError> {
+        let text = self.lock_files().remove(from).ok_or(StoreError::Gone)?;
         self.write_file(to, &text);
         Ok(())
     }

@@ -8,7 +8,7 @@ use raft_play_files::save::folders::outputs::WrittenOutput;
 
 use crate::state::action::Exit;
 use crate::store::files::Repeat;
-use crate::store::host::Refusal;
+use crate::store::host::StoreError;
 
 /// A recorded run that must be replayed before the user can act.
 #[derive(Default)]
@@ -23,7 +23,7 @@ pub(crate) struct BackgroundSave {
     pub(crate) name: String,
     /// The session's work counter when the save began. `None` if another cluster was opened since.
     pub(crate) work: Option<u64>,
-    pub(crate) result: Receiver<Result<WrittenOutput, Refusal>>,
+    pub(crate) result: Receiver<Result<WrittenOutput, StoreError>>,
 }
 
 impl Drop for BackgroundSave {

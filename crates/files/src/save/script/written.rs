@@ -3,13 +3,14 @@
 
 use raft_play_syntax::Problem;
 use raft_server::machine::Inspect;
-use ron::error::SpannedError;
 
 use super::{
     FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptFile,
     ScriptVersionHeader, SolvedTaskFingerprints,
 };
-use crate::language::{StoredCommandError, TimedStoredCommand, locate_and_check_commands};
+use crate::language::{
+    CommandSyntaxError, StoredCommandError, TimedStoredCommand, locate_and_check_commands,
+};
 use crate::rehearsal::Rehearsal;
 use crate::save::ron_options;
 use crate::save::scalar::{Seconds, TraceHash};
@@ -41,6 +42,7 @@ impl WrittenScript {
                 line,
                 column,
                 reason: problem,
+                unknown_line: None,
             },
             None => error,
         };
@@ -54,17 +56,18 @@ impl WrittenScript {
             return Err(prefer_wrong_kind_error(FormatError::Version { found: version }));
         }
 
-        let to_format_error = |error: SpannedError| {
+        let to_format_error = |CommandSyntaxError { error, unknown_line }| {
             let problem = Problem::in_ron(&error, text, "(commands: [])");
             FormatError::Syntax {
                 line: problem.line,
                 column: problem.column,
                 reason: problem.what,
+                unknown_line,
             }
         };
         let mut file: ScriptFile = ron_options()
             .from_str(text)
-            .map_err(to_format_error)
+            .map_err(|error| to_format_error(error.into()))
             .map_err(prefer_wrong_kind_error)?;
         let commands = file.commands.iter_mut().map(|line| &mut line.command);
         locate_and_check_commands(commands, text).map_err(to_format_error)?;
@@ -119,6 +122,7 @@ impl WrittenScript {
             line: line.max(1),
             column: 1,
             reason: problem,
+            unknown_line: None,
         })
     }
 }

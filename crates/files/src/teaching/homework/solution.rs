@@ -368,6 +368,7 @@ fn diagnose_plain_command_lines(text: &str) -> Option<FormatError> {
         reason: "plain lines of commands are not a solution yet. Play them with `raft-play --task TASK --commands \
                  FILE`, type :hand-in, and grade the file that it writes"
             .to_owned(),
+        unknown_line: None,
     })
 }
 

@@ -9,7 +9,7 @@ use crate::state::view::{OpenRow, Overlay, SaveDialog};
 use crate::store::autosaver::SAVE_POLL_INTERVAL;
 use crate::store::error::FileError;
 use crate::store::files::UserNamedSave;
-use crate::store::host::Refusal;
+use crate::store::host::StoreError;
 use crate::workspace::Workspace;
 use crate::workspace::pending::BackgroundSave;
 use raft_play_files::save::Overwrite;
@@ -120,7 +120,7 @@ pub(crate) fn wait_for_background_save<W: Playable>(
             Err(RecvTimeoutError::Timeout) if has_time_left() => {}
             Err(RecvTimeoutError::Timeout) => return None,
             Err(RecvTimeoutError::Disconnected) => {
-                break Err(Refusal::Failed("The thread that saves has failed".to_owned()));
+                break Err(StoreError::SaverPanicked);
             }
         }
     };

@@ -32,9 +32,15 @@ impl MemorySlots {
         self.state.lock().unwrap().changes_until_kill = count;
     }
 
-    fn change_unless_killed(&self, change: impl FnOnce(&mut BTreeMap<String, String>)) -> Result<(), String> {
+    fn change_unless_killed(
+        &self,
+        change: impl FnOnce(&mut BTreeMap<String, String>),
+    ) -> Result<(), StoreError> {
         let mut state = self.state.lock().unwrap();
-        state.changes_until_kill = state.changes_until_kill.checked_sub(1).ok_or("killed")?;
+        state.changes_until_kill = state
+            .changes_until_kill
+            .checked_sub(1)
+            .ok_or(StoreError::SaverPanicked)?;
         change(&mut state.saves);
         Ok(())
     }
@@ -52,11 +58,11 @@ impl Slots for MemorySlots {
         Some(text[..max_bytes.min(text.len())].to_owned())
     }
 
-    fn write(&self, name: &str, text: &str) -> Result<(), String> {
+    fn write(&self, name: &str, text: &str) -> Result<(), StoreError> {
         self.change_unless_killed(|saves| drop(saves.insert(name.to_owned(), text.to_owned())))
     }
 
-    fn rename(&self, from: &str, to: &str) -> Result<(), String> {
+    fn rename(&self, from: &str, to: &str) -> Result<(), StoreError> {
         self.change_unless_killed(|saves| {
             let text = saves.remove(from).unwrap();
             assert_eq!(saves.insert(to.to_owned(), text), None, "{to} is overwritten");

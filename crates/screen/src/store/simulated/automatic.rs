@@ -31,11 +31,7 @@ impl<S: Store> SimulatedFiles<S> {
             return Ok((LAST, run));
         }
 
-        let run = self
-            .store
-            .load_automatic(SPARE)
-            .transpose()
-            .map_err(FileError::Host)?;
+        let run = self.store.load_automatic(SPARE).transpose()?;
         Ok((SPARE, run))
     }
 
@@ -85,7 +81,7 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     fn write_automatic_save(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, FileError> {
-        self.store.save_automatic(name, run).map_err(FileError::Host)
+        self.store.save_automatic(name, run).map_err(FileError::from)
     }
 
     /// Returns the slots for previous runs, the latest first. Saves that can't be read are left out, so
@@ -127,7 +123,7 @@ impl<S: Store> SimulatedFiles<S> {
         }
 
         let name = chosen_name.ok_or(FileError::Unreadable("the saves of this task"))?;
-        self.store.save_automatic(&name, run).map_err(FileError::Host)?;
+        self.store.save_automatic(&name, run)?;
         homework.saved_solution = Some(solution.clone());
         Ok(())
     }

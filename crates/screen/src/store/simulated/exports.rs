@@ -200,7 +200,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
     }
 
     fn send_speaker_notes(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
-        self.store.inform_speaker(notes).map_err(FileError::Host)
+        self.store.inform_speaker(notes).map_err(FileError::from)
     }
 }
 

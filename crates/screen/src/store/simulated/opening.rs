@@ -49,9 +49,7 @@ impl<S: Store> SimulatedFiles<S> {
     /// a task.
     pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenClusterResult<M> {
         let included_task = name.strip_prefix(TASK_NAME_PREFIX);
-        self.store
-            .check_ready(included_task.unwrap_or(name))
-            .map_err(FileError::Host)?;
+        self.store.check_ready(included_task.unwrap_or(name))?;
 
         if let Some(task_name) = included_task {
             let Some(text) = TaskText::included(task_name) else {
@@ -68,9 +66,7 @@ impl<S: Store> SimulatedFiles<S> {
 
         let run = match self.store.load_run(name, &self.watcher) {
             Ok(run) => run,
-            Err(error) => self
-                .load_handed_in_solution(name)?
-                .ok_or(FileError::Host(error))?,
+            Err(error) => self.load_handed_in_solution(name)?.ok_or(error)?,
         };
         self.store.remember(name);
         self.open_saved_run(run, name)

@@ -246,7 +246,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
 
     fn load_markdown_text(&self, name: &str) -> Option<Result<String, FileError>> {
         let text = markdown::text_of(&self.store, name)?;
-        Some(text.map_err(FileError::Host))
+        Some(text.map_err(FileError::from))
     }
 
     fn compile_markdown(&self, name: &str, text: &str) -> CompiledLecture {
@@ -272,10 +272,7 @@ impl<S: Store> SimulatedFiles<S> {
             return Ok(Save { notes, ..task.start }.into());
         }
 
-        let mut run = self
-            .store
-            .load_run(name, &self.watcher)
-            .map_err(FileError::Host)?;
+        let mut run = self.store.load_run(name, &self.watcher)?;
         if let Some(homework) = Homework::saved_in(&run.save).map_err(FileError::Invalid)? {
             run.save.notes = build_task_notes(&homework.task);
         }

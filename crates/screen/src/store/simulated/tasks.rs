@@ -113,10 +113,10 @@ impl<S: Store> TaskFiles for SimulatedFiles<S> {
 
     fn load_course_progress(&self) -> Option<Result<String, FileError>> {
         let text = self.store.course_progress()?;
-        Some(text.map_err(FileError::Host))
+        Some(text.map_err(FileError::from))
     }
 
     fn save_course_progress(&mut self, text: &str) -> Result<(), FileError> {
-        self.store.keep_course_progress(text).map_err(FileError::Host)
+        self.store.keep_course_progress(text).map_err(FileError::from)
     }
 }
