@@ -159,7 +159,7 @@ fn print_warning(message: &str) {
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
-fn run_screen_or_prompt<M>(
+fn run_screen_or_prompt(
     _: raft_play_files::save::SaveFolders,
     _: &ScreenArgs,
     _: start::RunStartSpec,

@@ -20,7 +20,6 @@ use raft_play_files::teaching::slides::{
     find_scene_note_line, find_scenes_with_omitted_notes, has_exportable_bookmarks,
     rehearse_scene_for_findings, rehearse_script_for_findings,
 };
-use raft_server::machine::KeyValue;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::MachineVtable;
 
@@ -143,7 +142,7 @@ fn check_prepared_scenes(
     mut start: RunStartSpec,
 ) -> Result<Vec<DocumentFindings>, CliError> {
     let mut documents = Vec::new();
-    for PreparedCluster { source, name, .. } in start.prepare_clusters::<KeyValue>(save_folders)? {
+    for PreparedCluster { source, name, .. } in start.prepare_clusters(save_folders)? {
         if let WorldSource::Save(save, labels) = source {
             let run = SavedRun::from(*save).with_labels(labels);
             documents.push(check_saved_scene(save_folders, &run, &name, false)?);
@@ -289,7 +288,7 @@ fn check_script_file(
     mut start: RunStartSpec,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let mut clusters = start.prepare_clusters::<KeyValue>(save_folders)?;
+    let mut clusters = start.prepare_clusters(save_folders)?;
     let mut cluster = clusters.pop().expect("a start has a cluster");
     let ScriptCommands { path, mut form } = cluster.commands.take().expect("the start has commands");
     let name = path.display().to_string();
@@ -321,7 +320,7 @@ fn check_script_file(
         return Ok(DocumentFindings { name, findings });
     }
 
-    let rehearsal = cluster.start_rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
+    let rehearsal = cluster.start_rehearsal(MachineVtable::key_value(), None)?;
     let findings = match form {
         ScriptForm::Timed(script_file) | ScriptForm::Recorded(script_file) => {
             rehearse_script_for_findings(rehearsal, &script_file.orders)

@@ -8,7 +8,7 @@ use clap::Parser;
 use raft_play_files::save::place::UNSYNCED;
 use raft_play_files::save::text::STDIN;
 use raft_play_system::shell::with_python;
-use raft_server::machine::{Inspect, KeyValue};
+use raft_server::machine::KeyValue;
 use raft_simulator::playground::MachineVtable;
 
 #[cfg(not(all(feature = "serve", feature = "web")))]
@@ -151,7 +151,7 @@ impl CommandLine {
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.execute(),
-            None => self.open_screen_or_run_subcommand::<KeyValue>(MachineVtable::key_value()),
+            None => self.open_screen_or_run_subcommand(MachineVtable::key_value()),
         };
 
         if let Some(folder) = UNSYNCED.get() {
@@ -168,7 +168,7 @@ impl CommandLine {
 
     /// Opens the screen. If `FILE` belongs to a subcommand, e.g. an experiment, runs that instead. A
     /// server's log is printed.
-    pub(super) fn open_screen_or_run_subcommand<M: Inspect + Default>(
+    pub(super) fn open_screen_or_run_subcommand(
         &self,
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {
@@ -176,14 +176,14 @@ impl CommandLine {
         let start_args = self.screen.to_start_args(&self.file);
 
         match RunStartSpec::from_args(&save_store, start_args)? {
-            Ok(start) => run_screen_or_prompt::<M>(save_store, &self.screen, start, self.screen.is_prompt),
+            Ok(start) => run_screen_or_prompt(save_store, &self.screen, start, self.screen.is_prompt),
             #[cfg(feature = "tui")]
             Err(suggestion) if suggestion.command == SuggestedCommand::PRINT_LOG && self.file.is_alone => {
                 log_file::print_records(&suggestion, vtable)
             }
             Err(suggestion) if suggestion.command == SuggestedCommand::OPEN_FOLDER => self
                 .replace_file_with_data_dir(suggestion)?
-                .open_screen_or_run_subcommand::<M>(vtable),
+                .open_screen_or_run_subcommand(vtable),
             // Only raft-play itself has these subcommands.
             Err(suggestion) if vtable.is_custom_machine() => Err(suggestion.into()),
             Err(suggestion) => match self.parse_suggested_subcommand(&suggestion) {
@@ -239,7 +239,7 @@ impl Subcommand {
             Self::Learn(args) => learn::open_course(args),
             Self::Possible(args) => possible::run_possible_command(args, &mut out()),
             Self::Quiz(args) => quiz::run_quiz_command(args, &mut out()),
-            Self::Run(args) => run::run_headless::<KeyValue>(vtable, args, &mut out(), &mut stderr()),
+            Self::Run(args) => run::run_headless(vtable, args, &mut out(), &mut stderr()),
             Self::Fuzz(args) => fuzz::run_fuzz_command::<KeyValue>(vtable, args, &mut out()),
             Self::CheckHistory(args) => check_history::check_history(args, &mut out()),
             Self::Grade(args) => grade::run_grade_command(args, &mut out(), &mut stderr()),

@@ -114,7 +114,7 @@ fn hide_unsupported_options(command: Command) -> Command {
 fn validate_machine(vtable: &MachineVtable) -> Result<(), CliError> {
     let machine_error =
         |problem: String| CliError::Usage(format!("the state machine can't be played: {problem}"));
-    if vtable.name.is_none() {
+    if !vtable.is_custom_machine() {
         return Err(machine_error(
             "it needs a name for its saves. Implement `Inspect::machine_name`".to_owned(),
         ));
@@ -164,10 +164,10 @@ fn dispatch_subcommand<M: Workload>(
     let stderr = io::stderr();
     match &line.subcommand {
         Some(Subcommand::Run(args)) => {
-            run::run_headless::<M>(vtable, args, &mut stdout.lock(), &mut stderr.lock())
+            run::run_headless(vtable, args, &mut stdout.lock(), &mut stderr.lock())
         }
         Some(Subcommand::Fuzz(args)) => fuzz::run_fuzz_command::<M>(vtable, args, &mut stdout.lock()),
         Some(_) => unreachable!("`build_clap_command` adds no other subcommands"),
-        None => line.open_screen_or_run_subcommand::<M>(vtable),
+        None => line.open_screen_or_run_subcommand(vtable),
     }
 }

@@ -11,12 +11,11 @@ use raft_play_labs::output;
 use raft_play_labs::replay::Mapping;
 use raft_play_labs::replay::logs::{LoggedRun, ParsedLogs, read_log_files};
 use raft_play_labs::replay::suspicion::{DoubtfulViolation, RunBoundaryAmbiguity};
-use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{
     Cause, HostKind, MachineVtable, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording,
-    Unknown, Weight, World,
+    Simulation, Unknown, Weight,
 };
 use regex::{Captures, Regex};
 use serde::Serialize;
@@ -458,7 +457,7 @@ impl ReplayedCluster {
     }
 
     /// Starts a simulated cluster whose servers repeat the steps of the log.
-    fn start_simulation(&self) -> Result<StartedCluster<KeyValue>, CliError> {
+    fn start_simulation(&self) -> Result<StartedCluster, CliError> {
         let source = WorldSource::fresh(self.server_count, 0);
         start::start_cluster(
             MachineVtable::key_value(),
@@ -537,7 +536,7 @@ fn replay_and_print_run(
 /// Prints the final state, the report and the verdict of a replayed run as one JSON object.
 fn write_json_verdict(
     report: &ReplayReport<'_>,
-    world: &mut World<KeyValue>,
+    world: &mut Simulation,
     out: &mut impl Write,
 ) -> io::Result<()> {
     /// The whole JSON object.
@@ -558,7 +557,8 @@ fn write_json_verdict(
         "no violation"
     };
     let snapshot = world.snapshot();
-    let run_report = RunReport::new::<KeyValue>(
+    let run_report = RunReport::new(
+        world.machine_vtable(),
         &snapshot,
         (world.violations(), world.wrong_steps()),
         world.requests(),
@@ -574,11 +574,7 @@ fn write_json_verdict(
 }
 
 /// Prints the verdict of a replayed run, e.g. `end: 1 violated guarantee`, and the remarks.
-fn write_text_verdict(
-    report: &ReplayReport<'_>,
-    world: &World<KeyValue>,
-    out: &mut impl Write,
-) -> io::Result<()> {
+fn write_text_verdict(report: &ReplayReport<'_>, world: &Simulation, out: &mut impl Write) -> io::Result<()> {
     let verdict = if world.violations().is_empty()
         && let Some(reason) = report.reason_for_no_verdict()
     {

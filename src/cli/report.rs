@@ -4,7 +4,7 @@ use raft_consensus::types::{NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, readable};
 use raft_simulator::check::Violation;
 use raft_simulator::playground::{
-    ClusterView, Condition, NodeView, Requests, RoleView, ServerNames, World, WrongStep,
+    ClusterView, Condition, MachineVtable, NodeView, Requests, RoleView, ServerNames, Simulation, WrongStep,
 };
 use serde::Serialize;
 
@@ -79,8 +79,9 @@ struct NodeReport {
 }
 
 impl RunReport {
-    /// Creates the report of a run. `M` is the type of the state machine.
-    pub(super) fn new<M: Inspect>(
+    /// Creates the report of a run.
+    pub(super) fn new(
+        vtable: &MachineVtable,
         cluster: &ClusterView,
         (violations, wrong_steps): (&[Violation], &[WrongStep]),
         requests: Requests,
@@ -103,7 +104,11 @@ impl RunReport {
                 .map(RuleBreakingStepReport::from_step)
                 .collect(),
             trace_hash: format_trace_hash(cluster.trace_hash),
-            nodes: cluster.nodes.iter().map(NodeReport::from_node::<M>).collect(),
+            nodes: cluster
+                .nodes
+                .iter()
+                .map(|node| NodeReport::from_node(vtable, node))
+                .collect(),
             messages_delivered: cluster.delivered,
             clients: ClientRequestCounts {
                 asked: requests.asked,
@@ -148,12 +153,10 @@ impl RuleBreakingStepReport {
 }
 
 /// Returns the report of a run as one line of JSON.
-pub(super) fn format_run_report_json<M: Inspect + Default>(
-    world: &mut World<M>,
-    names: &ServerNames,
-) -> String {
+pub(super) fn format_run_report_json(world: &mut Simulation, names: &ServerNames) -> String {
     let cluster = world.snapshot();
-    let report = RunReport::new::<M>(
+    let report = RunReport::new(
+        world.machine_vtable(),
         &cluster,
         (world.violations(), world.wrong_steps()),
         world.requests(),
@@ -184,12 +187,12 @@ impl ViolationReport {
 }
 
 impl NodeReport {
-    fn from_node<M: Inspect>(node: &NodeView) -> Self {
+    fn from_node(vtable: &MachineVtable, node: &NodeView) -> Self {
         let entries = node.log.iter().map(|(_, entry)| {
             let description = if entry.payload == Payload::Noop {
                 None
             } else {
-                Some(entry.payload.brief(M::describe))
+                Some(entry.payload.brief(vtable.describe))
             };
             (entry.term.number(), description)
         });

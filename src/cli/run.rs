@@ -24,9 +24,8 @@ use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::possible;
 use raft_play_labs::programs::NamedProgram;
-use raft_server::machine::Inspect;
 use raft_simulator::check::Property;
-use raft_simulator::playground::{MachineVtable, ServerNames, Spacetime, World};
+use raft_simulator::playground::{MachineVtable, ServerNames, Simulation, Spacetime};
 
 pub(super) use self::line::{print_story_line, terminal_columns};
 use self::long_notes::warn_about_long_notes;
@@ -138,7 +137,7 @@ pub struct RunArgs {
 /// Executes `raft-play run`: runs each cluster that the options describe, and prints its events.
 ///
 /// The exit code is 0 if nothing failed and the violations match `--expect`.
-pub(super) fn run_headless<M: Inspect + Default>(
+pub(super) fn run_headless(
     vtable: &'static MachineVtable,
     args: &RunArgs,
     out: &mut impl Write,
@@ -159,7 +158,7 @@ pub(super) fn run_headless<M: Inspect + Default>(
         return recorded::print_recording(path, args, out);
     }
 
-    let clusters = start.prepare_clusters::<M>(&save_folders)?;
+    let clusters = start.prepare_clusters(&save_folders)?;
     for remark in &start.remarks {
         writeln!(stderr, "warning: {remark}")?;
     }
@@ -181,8 +180,8 @@ pub(super) fn run_headless<M: Inspect + Default>(
         } else {
             &without_output_files(args)
         };
-        let plan = RunPlan::new::<M>(cluster, &save_folders, args, stderr)?;
-        let outcome = run_cluster::<M>(plan, &save_folders, args, out, stderr)?;
+        let plan = RunPlan::new(cluster, &save_folders, args, stderr)?;
+        let outcome = run_cluster(plan, &save_folders, args, out, stderr)?;
         total.has_failed |= outcome.has_failed;
         total.violated.extend(outcome.violated);
     }
@@ -202,7 +201,7 @@ struct RunOutcome {
 }
 
 /// Starts one cluster, plays its commands, and writes the output files that `args` asks for.
-fn run_cluster<M: Inspect + Default>(
+fn run_cluster(
     plan: RunPlan,
     save_folders: &SaveFolders,
     args: &RunArgs,
@@ -213,7 +212,7 @@ fn run_cluster<M: Inspect + Default>(
     let stretch = clip_stretch_to_run(args, plan.timeline.end)?;
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
-        write_animation::<M>(vtable, path, &plan, stretch, args.steps)?;
+        write_animation(vtable, path, &plan, stretch, args.steps)?;
     }
 
     // Start the cluster. That consumes its source, so the past for `--save` is built first.
@@ -233,7 +232,7 @@ fn run_cluster<M: Inspect + Default>(
         narrator,
         scene,
         scheduled,
-    } = start::start_cluster::<M>(
+    } = start::start_cluster(
         vtable,
         cluster.source,
         programs.clone().into_source().as_deref(),
@@ -255,7 +254,7 @@ fn run_cluster<M: Inspect + Default>(
     configure_event_recording(&mut world, args)?;
     let diagram = args.lamport.as_ref().map(|_| {
         let (from, to) = stretch.unwrap_or((world.now(), timeline.end));
-        Spacetime::with_vtable_and_names::<M>(&world.snapshot(), from, to, vtable, scene.server_names())
+        Spacetime::with_vtable_and_names(&world.snapshot(), from, to, vtable, scene.server_names())
     });
     let output = RunOutputWriter::new(args, narrator, diagram, out);
     let mut run = HeadlessRun::new(output, &timeline, &scheduled, programs, interrupted, args.format);
@@ -308,8 +307,8 @@ fn run_cluster<M: Inspect + Default>(
 }
 
 /// Says why servers could not start. The Story has these reasons too, but JSON doesn't.
-fn warn_about_failed_servers<M: Inspect + Default>(
-    world: &mut World<M>,
+fn warn_about_failed_servers(
+    world: &mut Simulation,
     scene: &SceneTexts,
     stderr: &mut impl Write,
 ) -> io::Result<()> {
@@ -338,10 +337,7 @@ fn clip_stretch_to_run(
 }
 
 /// Makes the world record client calls for `--history`, and discard events that no output reads.
-fn configure_event_recording<M: Inspect + Default>(
-    world: &mut World<M>,
-    args: &RunArgs,
-) -> Result<(), CliError> {
+fn configure_event_recording(world: &mut Simulation, args: &RunArgs) -> Result<(), CliError> {
     if args.history.is_some() {
         world.keep_calls().map_err(CliError::NoHistory)?;
     }
@@ -371,8 +367,8 @@ fn suggest_lecture_option(scene: &SceneTexts, save_name: &str, stderr: &mut impl
 }
 
 /// Prints a warning and returns true if Raft can't reach the initial state of the cluster.
-fn warn_if_start_is_impossible<M: Inspect + Default>(
-    world: &mut World<M>,
+fn warn_if_start_is_impossible(
+    world: &mut Simulation,
     scene: &SceneTexts,
     stderr: &mut impl Write,
 ) -> io::Result<bool> {
@@ -393,8 +389,8 @@ fn warn_if_start_is_impossible<M: Inspect + Default>(
 }
 
 /// Writes the client history, prints the final state, and syncs the servers' files.
-fn finish_run<M: Inspect + Default>(
-    mut world: World<M>,
+fn finish_run(
+    mut world: Simulation,
     names: &ServerNames,
     args: &RunArgs,
     out: &mut impl Write,
@@ -424,7 +420,7 @@ fn finish_run<M: Inspect + Default>(
 
 /// Writes the animation for `--record`. It shows a copy of the cluster in presenter mode.
 #[cfg(feature = "tui")]
-fn write_animation<M: Inspect + Default>(
+fn write_animation(
     vtable: &'static MachineVtable,
     path: &Path,
     plan: &RunPlan,
@@ -443,7 +439,7 @@ fn write_animation<M: Inspect + Default>(
     };
 
     let format = animation::Format::of(path).map_err(CliError::Usage)?;
-    let copy = plan.cluster.start_copy::<M>(vtable, None)?;
+    let copy = plan.cluster.start_copy(vtable, None)?;
 
     let (from, to) = stretch.unwrap_or((copy.world.now(), plan.timeline.end));
     let shot = Shot {
@@ -511,11 +507,7 @@ fn write_history(path: &Path, history: &History, stderr: &mut impl Write) -> Res
 
 /// Prints e.g. `0.300  end: S5 leads term 1, committed up to 1, trace 935f…`. A second line counts
 /// the steps that broke a rule, if there were any.
-fn print_summary<M: Inspect + Default>(
-    world: &mut World<M>,
-    names: &ServerNames,
-    out: &mut impl Write,
-) -> io::Result<()> {
+fn print_summary(world: &mut Simulation, names: &ServerNames, out: &mut impl Write) -> io::Result<()> {
     let cluster = world.snapshot();
     let leadership = match cluster.leaders().first() {
         Some(leader) => format!("{} leads term {}", names.of(leader.id), leader.term),

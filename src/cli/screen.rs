@@ -31,7 +31,6 @@ use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::observed::ObservedFiles;
 use raft_play_screen::store::open::OpenError;
 use raft_play_screen::store::simulated::SimulatedFiles;
-use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource as _};
 use tempfile::TempDir;
 
@@ -128,7 +127,7 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
 }
 
 /// Opens `start` on the full screen or at the prompt, and runs until the user quits.
-pub(super) fn run_screen_or_prompt<M: Inspect + Default>(
+pub(super) fn run_screen_or_prompt(
     save_folders: SaveFolders,
     args: &ScreenArgs,
     start: start::RunStartSpec,
@@ -151,14 +150,14 @@ pub(super) fn run_screen_or_prompt<M: Inspect + Default>(
 
     let configured_nodes = config::load_config(args.config.as_deref())?.nodes;
     let file_warnings = start.file_warnings.clone();
-    let mut plan = ScreenStartupPlan::new::<M>(start, &save_folders, args, configured_nodes)?;
+    let mut plan = ScreenStartupPlan::new(start, &save_folders, args, configured_nodes)?;
     plan.is_prompt = is_prompt;
     if !is_prompt {
         // These warnings were printed to standard error, but the full screen covers them.
         plan.remarks.extend(file_warnings);
     }
 
-    let mut result = run_app::<M>(save_folders, args, plan, replayed.as_ref());
+    let mut result = run_app(save_folders, args, plan, replayed.as_ref());
     if let Err(CliError::Screen(ScreenError::NoTerminal { headless, .. })) = &mut result {
         headless.push_str("\nOr add --repl to your command, for a prompt that also works through pipes");
     }
@@ -204,11 +203,11 @@ fn run_key_value_app(
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
     let save_folders = open_configured_save_folders(MachineVtable::key_value(), args)?;
-    run_app::<KeyValue>(save_folders, args, opening.into(), replayed)
+    run_app(save_folders, args, opening.into(), replayed)
 }
 
 /// Builds the app from `plan`, and runs the full screen or the prompt until the user quits.
-fn run_app<M: Inspect + Default>(
+fn run_app(
     save_folders: SaveFolders,
     args: &ScreenArgs,
     mut plan: ScreenStartupPlan,
@@ -228,7 +227,7 @@ fn run_app<M: Inspect + Default>(
         && let Some(missing) = terminal::missing()
     {
         // A wrong name or file is the first thing to correct, so that error takes precedence.
-        validate_opening::<M>(save_folders, args, plan.opening, start_options)?;
+        validate_opening(save_folders, args, plan.opening, start_options)?;
         return Err(no_terminal_error(missing, screen_options.headless));
     }
 
@@ -238,7 +237,7 @@ fn run_app<M: Inspect + Default>(
     } else {
         None
     };
-    let rehearsed = plan.rehearse_script::<M>(&save_folders, args)?;
+    let rehearsed = plan.rehearse_script(&save_folders, args)?;
     let opens_lecture = matches!(plan.opening, Opening::Lecture(..));
     let slide = plan.slide_to_jump_to()?;
     keymap::install(config.keys);
@@ -248,7 +247,7 @@ fn run_app<M: Inspect + Default>(
     let files = build_simulated_files(args, save_folders.clone(), replayed);
     let slots: Arc<dyn Slots> = Arc::new(save_folders);
     let mut app =
-        App::<NarratedWorld<M>>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
+        App::<NarratedWorld>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
             .map_err(convert_open_error)?;
 
     // Apply the options to the opened cluster.
@@ -282,7 +281,7 @@ fn run_app<M: Inspect + Default>(
     }
 
     let result = if plan.is_prompt {
-        let repl_options = ReplOptions::<NarratedWorld<M>> {
+        let repl_options = ReplOptions::<NarratedWorld> {
             is_paused: is_paused_by_user,
             first_lines: &plan.do_lines,
             log: args.log_file.as_ref(),
@@ -328,10 +327,7 @@ fn no_terminal_error(missing: Missing, headless_command: String) -> CliError {
 
 /// Mirrors the servers' disks to a temporary folder. Shows a warning if the folder could not be
 /// created or used.
-fn mirror_disks_or_warn<M: Inspect + Default>(
-    app: &mut App<NarratedWorld<M>>,
-    temp_dir: &io::Result<TempDir>,
-) {
+fn mirror_disks_or_warn(app: &mut App<NarratedWorld>, temp_dir: &io::Result<TempDir>) {
     let result = match temp_dir {
         Ok(folder) => app.mirror_to_temporary(folder.path().to_owned()),
         Err(error) => Err(error.to_string()),
@@ -382,7 +378,7 @@ fn prepare_line_editor(save_folders: &SaveFolders) -> Option<PathBuf> {
 }
 
 /// Returns an error if `opening` has a wrong name or file. Writes nothing, and starts no program.
-fn validate_opening<M: Inspect + Default>(
+fn validate_opening(
     save_folders: SaveFolders,
     args: &ScreenArgs,
     opening: Opening,
@@ -401,8 +397,7 @@ fn validate_opening<M: Inspect + Default>(
 
     // Open it in an app that is dropped at once.
     let files = build_simulated_files(args, save_folders, None);
-    App::<NarratedWorld<M>>::showing(opening, files, None, None, start_options)
-        .map_err(convert_open_error)?;
+    App::<NarratedWorld>::showing(opening, files, None, None, start_options).map_err(convert_open_error)?;
     Ok(())
 }
 

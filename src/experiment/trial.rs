@@ -8,7 +8,9 @@ use raft_play_files::lesson::Condition;
 use raft_play_files::player::{CommandPlayer, PlayableCluster as _, PlayerStopReason};
 use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save::Save;
-use raft_simulator::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
+use raft_simulator::playground::{
+    CommandError, HostKind, ImageError, MachineVtable, RequestOutcome, Simulation, TimedCommand,
+};
 
 use super::{Experiment, Measure};
 
@@ -94,7 +96,7 @@ impl Experiment {
 
     /// Restores the cluster of a trial, and runs it up to its last command, where measuring starts.
     fn restore_trial_and_run_commands(&self, save: Save, skips_messages: bool) -> Result<Trial, TrialError> {
-        let mut world = World::restore(save.image, HostKind::Inline, None)?;
+        let mut world = Simulation::restore(MachineVtable::key_value(), save.image, HostKind::Inline, None)?;
         if matches!(self.measure, Measure::Answered { .. }) {
             world.keep_calls().map_err(|source| TrialError::Command {
                 at: world.now(),

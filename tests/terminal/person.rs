@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use portable_pty::{Child, CommandBuilder, ExitStatus, MasterPty, PtySize, SlavePty, native_pty_system};
-use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
 use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::{Overwrite, SavedRun};
@@ -533,8 +532,7 @@ pub fn play_until_panic() {
         ..Start::default()
     };
     let mut app =
-        App::<NarratedWorld<KeyValue>>::showing(Opening::New(Some(3), None), files, None, None, start)
-            .unwrap();
+        App::<NarratedWorld>::showing(Opening::New(Some(3), None), files, None, None, start).unwrap();
     let options = ScreenOptions {
         log: None,
         mouse: Mouse::Captured,

@@ -80,7 +80,6 @@ use raft_play_screen::state::view::{Host, ThemeName};
 use raft_play_screen::store::begin::cluster_at;
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::simulated::SimulatedFiles;
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::{HostKind, MachineVtable};
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
@@ -195,7 +194,7 @@ const WORK_LIMIT: Duration = Duration::from_millis(12);
 /// Number of servers in a new cluster.
 const DEFAULT_NODE_COUNT: u64 = 5;
 
-type PageApp = App<NarratedWorld<KeyValue>>;
+type PageApp = App<NarratedWorld>;
 
 /// The playground as a JavaScript class. The module documentation lists its methods.
 #[wasm_bindgen]

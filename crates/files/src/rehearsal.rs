@@ -11,9 +11,8 @@ mod facts;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, Term, VirtualTime};
-use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{
-    Checkpoint, ClusterView, Command, CommandError, MachineVtable, Record, ServerNames, TimedCommand, World,
+    Checkpoint, ClusterView, Command, CommandError, Record, ServerNames, Simulation, TimedCommand,
 };
 
 pub(crate) use self::effect::has_delayed_effect;
@@ -79,11 +78,10 @@ pub enum RehearsalError {
 }
 
 /// A cluster that is played in advance. Violations do not stop it.
-pub struct Rehearsal<M = KeyValue> {
-    world: World<M>,
+pub struct Rehearsal {
+    world: Simulation,
     names: ServerNames,
     reading: LineReading,
-    machine_vtable: &'static MachineVtable,
     progress: RehearsalProgress,
     /// The trace records of the last command or event.
     latest_records: Vec<Record>,
@@ -110,14 +108,13 @@ pub(crate) struct RehearsalCheckpoint {
     progress: RehearsalProgress,
 }
 
-impl<M: Inspect + Default> Rehearsal<M> {
+impl Rehearsal {
     /// Creates a rehearsal from a cluster and the commands that are scheduled for it.
-    pub fn new(world: World<M>, scheduled: &[TimedCommand]) -> Self {
+    pub fn new(world: Simulation, scheduled: &[TimedCommand]) -> Self {
         Self {
             world,
             names: ServerNames::default(),
             reading: LineReading::Current,
-            machine_vtable: MachineVtable::key_value(),
             progress: RehearsalProgress {
                 schedule: CommandSchedule::new(scheduled.iter().cloned()),
                 ..RehearsalProgress::default()
@@ -140,16 +137,6 @@ impl<M: Inspect + Default> Rehearsal<M> {
     pub fn skipping_irrelevant_condition_checks(self, skips_messages: bool) -> Self {
         Self {
             skips_messages,
-            ..self
-        }
-    }
-
-    /// Sets the state machine that validates typed proposals. It must match `M`. The default is the
-    /// key-value store.
-    #[must_use]
-    pub fn with_state_machine(self, vtable: &'static MachineVtable) -> Self {
-        Self {
-            machine_vtable: vtable,
             ..self
         }
     }
@@ -277,7 +264,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             selected: None,
             disks: &self.world.disk_overrides(),
             names: ServerNameResolver::new(&self.names).with_reading(self.reading),
-            machine_vtable: self.machine_vtable,
+            machine_vtable: self.world.machine_vtable(),
         })
     }
 
@@ -440,7 +427,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Returns the cluster. The rehearsal does not record changes that are made through it.
-    pub const fn world_mut(&mut self) -> &mut World<M> {
+    pub const fn world_mut(&mut self) -> &mut Simulation {
         &mut self.world
     }
 
@@ -501,7 +488,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 }
 
-impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
+impl PlayableCluster for Rehearsal {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }

@@ -260,7 +260,7 @@ fn take_and_validate_past(
     file: &mut SaveFile,
     text: &str,
     name: &str,
-    vtable: &MachineVtable,
+    vtable: &'static MachineVtable,
 ) -> Result<Option<(Past, past::Pose)>, SaveError> {
     let Some(past_file) = file.past.take() else {
         return Ok(None);

@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use raft_consensus::Rule;
 use raft_play_files::save;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, LinkSettings, Settings, Span, World};
+use raft_simulator::playground::{
+    Command, HostKind, LinkSettings, MachineVtable, Settings, Simulation, Span,
+};
 
 use crate::common::choices::Choices;
 use crate::{capture_save, drain_failure_reasons, new_world, restore_world, run_for_millis};
 
 /// Creates a cluster of 1 to 5 servers on an unreliable network, and breaks up to 3 random rules.
-fn new_world_with_broken_rules(seed: u64, choices: &mut Choices) -> World<KeyValue> {
+fn new_world_with_broken_rules(seed: u64, choices: &mut Choices) -> Simulation {
     let link = LinkSettings {
         latency: Span::of_millis(0, 1 + seed % 300),
         loss_ppm: 50_000,
@@ -64,7 +65,8 @@ fn assert_random_runs_can_be_loaded(seeds: std::ops::Range<u64>) {
 
             assert_eq!(drain_failure_reasons(&mut world), [""; 0], "seed {seed}");
             let image = world.image().expect("no disk has failed");
-            if let Err(error) = World::<KeyValue>::restore(image, HostKind::Inline, None) {
+            if let Err(error) = Simulation::restore(MachineVtable::key_value(), image, HostKind::Inline, None)
+            {
                 panic!("seed {seed}: {error}");
             }
         }

@@ -7,8 +7,7 @@ use std::collections::BTreeSet;
 
 use raft_play_files::save::{self, Save, topic};
 use raft_play_files::teaching::slides::rehearse_scene_for_findings;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::World;
+use raft_simulator::playground::Simulation;
 
 use crate::{restore_world, run_for_millis};
 
@@ -22,7 +21,7 @@ fn load_all_scenes() -> impl Iterator<Item = (&'static str, Save)> {
 }
 
 /// Runs a scene for five seconds, without any command.
-fn run_without_commands(scene: &Save) -> World<KeyValue> {
+fn run_without_commands(scene: &Save) -> Simulation {
     let mut world = restore_world(scene.image.clone());
     run_for_millis(&mut world, 5_000);
     world

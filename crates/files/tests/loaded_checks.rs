@@ -7,15 +7,14 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::NodeId;
 use raft_play_files::save;
-use raft_server::machine::KeyValue;
 use raft_simulator::check::{Property, Violation};
-use raft_simulator::playground::{Command, LinkSettings, Settings, Switch, World};
+use raft_simulator::playground::{Command, LinkSettings, Settings, Simulation, Switch};
 
 use crate::common::choices::Choices;
 use crate::{capture_save, new_world, restore_world, run_for_millis};
 
 /// Creates a cluster of 3 to 5 servers, with request forwarding and links that duplicate messages.
-fn new_world_with_duplicates(seed: u64) -> World<KeyValue> {
+fn new_world_with_duplicates(seed: u64) -> Simulation {
     let link = LinkSettings {
         duplication_ppm: 200_000,
         ..LinkSettings::default()
@@ -31,7 +30,7 @@ fn new_world_with_duplicates(seed: u64) -> World<KeyValue> {
 
 /// Executes random commands that don't change the rules. Returns right after the last command,
 /// while its effects are still pending.
-fn play_random_commands(world: &mut World<KeyValue>, seed: u64) {
+fn play_random_commands(world: &mut Simulation, seed: u64) {
     let mut choices = Choices(seed);
     for _ in 0..25 {
         let end = world.now().after(Duration::from_millis(choices.below(120)));
@@ -55,7 +54,7 @@ fn play_random_commands(world: &mut World<KeyValue>, seed: u64) {
     }
 }
 
-fn save_and_reload(world: &mut World<KeyValue>) -> World<KeyValue> {
+fn save_and_reload(world: &mut Simulation) -> Simulation {
     let text = save::render(&capture_save(world));
     restore_world(save::parse(&text, "test").unwrap().image)
 }

@@ -3,9 +3,9 @@
 use proptest::prelude::*;
 use raft_consensus::types::NodeId;
 use raft_play_files::save::{self, Save};
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
-    Command, DiskSettings, HostKind, LinkSettings, Load, MessageId, Record, Settings, Span, Switch, World,
+    Command, DiskSettings, HostKind, LinkSettings, Load, MachineVtable, MessageId, Record, Settings,
+    Simulation, Span, Switch,
 };
 
 use crate::{capture_save, new_world, new_world_on_host, restore_world, run_until_leader};
@@ -157,11 +157,11 @@ fn any_run() -> impl Strategy<Value = Run> {
     })
 }
 
-fn new_world_for_run(run: &Run, host: HostKind) -> World<KeyValue> {
+fn new_world_for_run(run: &Run, host: HostKind) -> Simulation {
     new_world_on_host(host, run.nodes, run.seed, run.settings.clone())
 }
 
-fn play_moves(world: &mut World<KeyValue>, moves: &[Move]) {
+fn play_moves(world: &mut Simulation, moves: &[Move]) {
     for next_move in moves {
         match next_move {
             Move::Steps(steps) => {
@@ -181,7 +181,7 @@ fn play_moves(world: &mut World<KeyValue>, moves: &[Move]) {
     }
 }
 
-fn capture_save_with_notes(world: &mut World<KeyValue>) -> Save {
+fn capture_save_with_notes(world: &mut Simulation) -> Save {
     Save {
         title: Some("A moment".to_owned()),
         notes: vec!["Predict: \"who\" wins?".into()],
@@ -209,7 +209,8 @@ fn check_save_and_load_change_nothing(run: &Run, host: HostKind) -> Result<(), T
         save::parse(&text, "the save").map_err(|error| TestCaseError::fail(format!("{error}\n{text}")))?;
     prop_assert_eq!(&parsed, &save);
     prop_assert_eq!(save::render(&parsed), text);
-    let mut loaded: World<KeyValue> = World::restore(parsed.image, host, None).expect("parsing has tried it");
+    let mut loaded: Simulation = Simulation::restore(MachineVtable::key_value(), parsed.image, host, None)
+        .expect("parsing has tried it");
     prop_assert_eq!(
         capture_save_with_notes(&mut loaded),
         save,

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, SessionId, VirtualTime};
 use raft_play_files::save::{Origin, Save, SaveFolders, shipped_names};
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{ClusterView, Command, Condition, HostKind, NodeView, RoleView, World};
+use raft_simulator::playground::{
+    ClusterView, Command, Condition, HostKind, MachineVtable, NodeView, RoleView, Simulation,
+};
 
 use crate::{restore_world, run_for_millis};
 
@@ -15,7 +16,7 @@ fn save_folders_of_shipped_saves() -> SaveFolders {
     SaveFolders::new("/nonexistent", None)
 }
 
-fn open_shipped_save(name: &str) -> World<KeyValue> {
+fn open_shipped_save(name: &str) -> Simulation {
     let Save { image, .. } = save_folders_of_shipped_saves()
         .load(name)
         .expect("it comes with the program");
@@ -27,7 +28,7 @@ fn id(number: u64) -> NodeId {
 }
 
 /// Runs the cluster for `millis`, asserts that it violates no property, and returns its state.
-fn run_without_violations(world: &mut World<KeyValue>, millis: u64) -> ClusterView {
+fn run_without_violations(world: &mut Simulation, millis: u64) -> ClusterView {
     run_for_millis(world, millis);
     assert_eq!(world.violations(), []);
     world.snapshot()
@@ -56,7 +57,7 @@ fn find_node(cluster: &ClusterView, number: u64) -> &NodeView {
     cluster.node(id(number)).expect("it is one of the nodes")
 }
 
-fn propose(world: &mut World<KeyValue>, to: u64, command: &str) {
+fn propose(world: &mut Simulation, to: u64, command: &str) {
     let to = Some(id(to));
     let command = command.to_owned();
     world.command(Command::Propose { to, command }).expect("it is up");
@@ -83,7 +84,8 @@ fn each_shipped_save_has_a_title_and_short_notes() {
         }
 
         assert_eq!(image.now, VirtualTime::default(), "{name} must begin at time 0");
-        World::<KeyValue>::restore(image, HostKind::Threads, None).expect("on threads too");
+        Simulation::restore(MachineVtable::key_value(), image, HostKind::Threads, None)
+            .expect("on threads too");
     }
 }
 

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use raft_consensus::types::Payload;
 use raft_play_files::save;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::playground::{Condition, Narrator, NodeView, RoleView, Weight, World};
+use raft_simulator::playground::{Condition, Narrator, NodeView, RoleView, Simulation, Weight};
 
 use crate::{parse_command, parse_duration, restore_world};
 
@@ -67,7 +67,7 @@ impl<'a> Scenario<'a> {
 
 /// A cluster with its narrator.
 struct NarratedWorld {
-    world: World<KeyValue>,
+    world: Simulation,
     narrator: Narrator,
 }
 

@@ -6,15 +6,14 @@
 
 use raft_play_files::lesson::{Condition, Guide, SceneNote, Watch};
 use raft_play_files::save::{self, Save};
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{TimedCommand, World};
+use raft_simulator::playground::{Simulation, TimedCommand};
 
 use crate::{parse_command, parse_duration, read_repo_file, restore_world};
 
 /// A scene that is being played, with the current note.
 struct ScenePlayer {
     name: &'static str,
-    world: World<KeyValue>,
+    world: Simulation,
     commands: Vec<TimedCommand>,
     steps: Vec<SceneNote>,
     note_index: usize,
@@ -114,7 +113,7 @@ impl ScenePlayer {
 }
 
 /// Returns the initial cluster of a scene, and its notes.
-fn load_scene(name: &str) -> (World<KeyValue>, Vec<SceneNote>) {
+fn load_scene(name: &str) -> (Simulation, Vec<SceneNote>) {
     let text = read_repo_file(&format!("saves/{name}.ron"));
     let Save { notes, image, .. } = save::parse(&text, name).unwrap_or_else(|error| panic!("{error}"));
     (restore_world(image), notes)

@@ -42,15 +42,16 @@ use raft_play_files::save::{self, Save};
 use raft_play_files::teaching::homework::{Task, grade};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
-    Command, HostKind, Settings, Stop, TimedCommand, TraceEvent, World, WorldImage, WorldOptions,
+    Command, HostKind, MachineVtable, Settings, Simulation, Stop, TimedCommand, TraceEvent, World,
+    WorldImage, WorldOptions,
 };
 
 /// Creates a cluster whose servers run on the test's thread.
-fn new_world(nodes: u64, seed: u64, settings: Settings) -> World<KeyValue> {
+fn new_world(nodes: u64, seed: u64, settings: Settings) -> Simulation {
     new_world_on_host(HostKind::Inline, nodes, seed, settings)
 }
 
-fn new_world_on_host(host: HostKind, nodes: u64, seed: u64, settings: Settings) -> World<KeyValue> {
+fn new_world_on_host(host: HostKind, nodes: u64, seed: u64, settings: Settings) -> Simulation {
     let options = WorldOptions {
         nodes,
         seed,
@@ -58,17 +59,20 @@ fn new_world_on_host(host: HostKind, nodes: u64, seed: u64, settings: Settings) 
         host,
         data_dir: None,
     };
-    World::new(options).expect("the options are valid")
+    World::<KeyValue>::new(options)
+        .map(Simulation::from)
+        .expect("the options are valid")
 }
 
 /// Restores a cluster whose servers run on the test's thread.
 #[track_caller]
-fn restore_world(image: WorldImage) -> World<KeyValue> {
-    World::restore(image, HostKind::Inline, None).expect("the image is valid")
+fn restore_world(image: WorldImage) -> Simulation {
+    Simulation::restore(MachineVtable::key_value(), image, HostKind::Inline, None)
+        .expect("the image is valid")
 }
 
 /// Returns a save of the cluster's current state, without a title, notes or scheduled commands.
-fn capture_save(world: &mut World<KeyValue>) -> Save {
+fn capture_save(world: &mut Simulation) -> Save {
     Save {
         title: None,
         notes: Vec::new(),
@@ -79,13 +83,13 @@ fn capture_save(world: &mut World<KeyValue>) -> Save {
 }
 
 /// Advances virtual time by `millis`. Stops early at a violation.
-fn run_for_millis(world: &mut World<KeyValue>, millis: u64) {
+fn run_for_millis(world: &mut Simulation, millis: u64) {
     world.run_until(world.now().after(Duration::from_millis(millis)));
 }
 
 /// Executes events until the cluster has a leader, and returns that leader.
 #[track_caller]
-fn run_until_leader(world: &mut World<KeyValue>) -> NodeId {
+fn run_until_leader(world: &mut Simulation) -> NodeId {
     loop {
         if let Some(leader) = world.leader() {
             return leader;
@@ -96,7 +100,7 @@ fn run_until_leader(world: &mut World<KeyValue>) -> NodeId {
 
 /// Executes each command at its recorded moment. Panics if the simulator refuses one.
 #[track_caller]
-fn replay_commands(world: &mut World<KeyValue>, commands: &[TimedCommand]) {
+fn replay_commands(world: &mut Simulation, commands: &[TimedCommand]) {
     for timed in commands {
         world.run_into(timed.at, timed.after);
         world.command(timed.command.clone()).unwrap();
@@ -104,7 +108,7 @@ fn replay_commands(world: &mut World<KeyValue>, commands: &[TimedCommand]) {
 }
 
 /// Drains the trace, and returns the error of each server that failed by itself.
-fn drain_failure_reasons(world: &mut World<KeyValue>) -> Vec<String> {
+fn drain_failure_reasons(world: &mut Simulation) -> Vec<String> {
     let mut reasons = Vec::new();
     for record in world.drain_records() {
         if let TraceEvent::Stopped {

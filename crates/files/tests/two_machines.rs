@@ -8,7 +8,7 @@ use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Origin, Overwrite, Past, SaveFolders, SavedRun};
 use raft_server::machine::{Machine, Typed};
-use raft_simulator::playground::{HostKind, MachineVtable, World};
+use raft_simulator::playground::{HostKind, MachineVtable, Simulation};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -118,8 +118,8 @@ fn no_run_is_written_that_could_not_be_read() {
 fn each_state_machine_checks_its_own_typed_proposals() {
     let script = |text: &str| WrittenScript::parse(&format!("(commands: [(at: 1, do: {text:?})])")).unwrap();
     let custom = || {
-        let world = World::<Typed<Sum>>::restore(new_run().save.image, HostKind::Inline, None);
-        Rehearsal::new(world.unwrap(), &[]).with_state_machine(*SUM)
+        let world = Simulation::restore(*SUM, new_run().save.image, HostKind::Inline, None);
+        Rehearsal::new(world.unwrap(), &[])
     };
 
     script("write 7").resolve(custom()).unwrap();

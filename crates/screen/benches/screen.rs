@@ -19,12 +19,11 @@ use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::simulated::SimulatedFiles;
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
-type Playground = NarratedWorld<KeyValue>;
+type Playground = NarratedWorld;
 
 const SIZE: Size = Size {
     width: 200,
@@ -95,7 +94,7 @@ fn measure_lecture_opening() {
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
-            App::<NarratedWorld<KeyValue>>::showing(opening, files, None, None, Start::default())
+            App::<NarratedWorld>::showing(opening, files, None, None, Start::default())
                 .expect("the lecture plays");
             started.elapsed()
         };

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+use raft_simulator::playground::{HostKind, Settings, Simulation, World, WorldOptions};
 
 pub(crate) use self::store::MemoryStore;
 use crate::app::{App, Start};
@@ -22,7 +22,7 @@ use crate::store::simulated::SimulatedFiles;
 /// Wall-clock time between two frames.
 const FRAME_MILLIS: u64 = 33;
 
-pub(crate) type TestWorld = NarratedWorld<KeyValue>;
+pub(crate) type TestWorld = NarratedWorld;
 
 /// Returns the options of an in-memory cluster with the default settings.
 pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
@@ -37,7 +37,7 @@ pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
 
 /// Creates a simulated cluster with a narrator, but without an application around it.
 pub(crate) fn new_world(nodes: u64, seed: u64) -> TestWorld {
-    let world = World::new(world_options(nodes, seed));
+    let world = World::<KeyValue>::new(world_options(nodes, seed)).map(Simulation::from);
     NarratedWorld::from_the_start(world.expect("a world in memory starts"))
 }
 

@@ -131,10 +131,7 @@ pub trait StateMachine: Send + 'static {
     /// True if leaders must write the time even without sessions. This and the next two methods connect a
     /// [`Typed`] to the cluster's time.
     #[doc(hidden)]
-    fn uses_cluster_time() -> bool
-    where
-        Self: Sized,
-    {
+    fn uses_cluster_time(&self) -> bool {
         false
     }
 
@@ -149,6 +146,16 @@ pub trait StateMachine: Send + 'static {
     /// Tells a [`Typed`] that a real server runs it.
     #[doc(hidden)]
     fn mark_as_hosted(&mut self) {}
+
+    /// Like [`substitute_for`](Self::substitute_for). The simulator overrides it, because it knows the type
+    /// of its state machine only at run time.
+    #[doc(hidden)]
+    fn find_substitute(&self, command: &[u8]) -> Option<Bytes>
+    where
+        Self: Sized,
+    {
+        Self::substitute_for(command)
+    }
 }
 
 /// A state machine that the playground can display.

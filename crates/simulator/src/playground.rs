@@ -19,6 +19,7 @@
 
 #[cfg(any(test, feature = "proptest"))]
 pub mod any;
+mod any_machine;
 mod choice;
 pub(crate) mod clients;
 mod clock;
@@ -43,6 +44,7 @@ mod settings;
 pub(crate) mod spacetime;
 pub(crate) mod timeline;
 mod trace;
+mod typed_world;
 pub(crate) mod world;
 
 pub use self::choice::Choice;
@@ -81,6 +83,7 @@ pub use self::recording::{
 pub use self::settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
 pub use self::spacetime::Spacetime;
 pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
+pub use self::typed_world::World;
 #[doc(hidden)]
 pub use self::world::{
     AnswerVerdict, AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts,
@@ -89,7 +92,7 @@ pub use self::world::{
 pub use self::world::{
     Asked, AskingImage, BacklogImage, COUNT_MAX, Call, Calls, Checkpoint, ClientSession, Clients, ImageError,
     LastProposal, LinkImage, MessageImage, NODES_MAX, NodeImage, ProcessImage, RequestOutcome, Requests,
-    TimerImage, World, WorldError, WorldImage, WorldOptions, WriteImage,
+    Simulation, TimerImage, WorldError, WorldImage, WorldOptions, WriteImage,
 };
 
 pub use raft_server::node::ClientAnswer;

@@ -21,7 +21,7 @@ use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
     Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, brink, shrink,
 };
-use raft_simulator::playground::{HostKind, MachineVtable, TimedCommand, World, WrongStep};
+use raft_simulator::playground::{HostKind, MachineVtable, Simulation, TimedCommand, WrongStep};
 
 use super::super::FuzzArgs;
 use super::super::outputs::{choose_failure_paths, write_output};
@@ -184,7 +184,7 @@ impl FuzzFailureFiles {
         writeln!(out, "  step by step: {command_line}")?;
 
         if self.machine_vtable.is_custom_machine() {
-            return self.write_save_at_failure::<M>(&run.plan, run.end, failure, out);
+            return self.write_save_at_failure(&run.plan, run.end, failure, out);
         }
         writeln!(out, "  on the screen: {screen}")?;
         Ok(())
@@ -272,7 +272,7 @@ impl FuzzFailureFiles {
                 commands: shrunk.commands(),
                 ..plan.clone()
             };
-            return self.write_save_at_failure::<M>(&plan, *end, failure, out);
+            return self.write_save_at_failure(&plan, *end, failure, out);
         }
 
         if let Some(last_good_state) = brink::<M>(shrunk) {
@@ -283,14 +283,10 @@ impl FuzzFailureFiles {
 
     /// Plays a plan up to `end` or the first violation. Returns the world and the executed
     /// commands.
-    fn replay_plan<M: Workload>(
-        &self,
-        plan: &Plan,
-        end: Moment,
-    ) -> Result<(World<M>, Vec<TimedCommand>), CliError> {
+    fn replay_plan(&self, plan: &Plan, end: Moment) -> Result<(Simulation, Vec<TimedCommand>), CliError> {
         let source = WorldSource::fresh(plan.nodes, plan.seed);
         let mut world =
-            start::start_cluster::<M>(self.machine_vtable, source, None, HostKind::Inline, None)?.world;
+            start::start_cluster(self.machine_vtable, source, None, HostKind::Inline, None)?.world;
         let mut player = CommandPlayer::until_moment(end.at, end.after)
             .with_commands(plan.commands.iter().cloned())
             .stopping_at_violations(true);
@@ -314,7 +310,7 @@ impl FuzzFailureFiles {
 
     /// Saves the moment of the failure, and prints how to open it. A bug in a user's state machine
     /// often does not repeat, so a save from before the failure might never show it.
-    fn write_save_at_failure<M: Workload>(
+    fn write_save_at_failure(
         &self,
         plan: &Plan,
         end: Moment,
@@ -323,10 +319,10 @@ impl FuzzFailureFiles {
     ) -> Result<(), CliError> {
         // A violation that depends on chance can take several replays to recur.
         let expects_violation = matches!(failure.broken, Broken::Property(_));
-        let (mut world, mut commands) = self.replay_plan::<M>(plan, end)?;
+        let (mut world, mut commands) = self.replay_plan(plan, end)?;
         let started_at = Instant::now();
         while world.violation().is_none() && expects_violation && started_at.elapsed() < REPLAY_TIME_LIMIT {
-            (world, commands) = self.replay_plan::<M>(plan, end)?;
+            (world, commands) = self.replay_plan(plan, end)?;
         }
 
         let mut past = Past::new(Some(Begun::Fresh {

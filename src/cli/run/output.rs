@@ -4,9 +4,8 @@ use std::io::{self, Write};
 
 #[cfg(feature = "tui")]
 use raft_play_screen::app::repl::{ScriptView, ScriptViewReply};
-use raft_server::machine::Inspect;
 use raft_simulator::explain::attribute_commands_to_script;
-use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
+use raft_simulator::playground::{Narrator, Record, Simulation, Spacetime, TraceEvent, Weight};
 
 use super::line::{print_story_line, terminal_columns};
 use super::story::StoryPrinter;
@@ -65,10 +64,7 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
     }
 
     /// Prints the violations from before the run, which its events do not mention.
-    pub(super) fn print_earlier_violations<M: Inspect + Default>(
-        &mut self,
-        world: &World<M>,
-    ) -> io::Result<()> {
+    pub(super) fn print_earlier_violations(&mut self, world: &Simulation) -> io::Result<()> {
         if matches!(self.printer, EventPrinter::Silent) {
             return Ok(());
         }
@@ -90,11 +86,7 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
     /// Prints the events since the last call, and adds them to the diagram.
     ///
     /// `is_scripted` is true after a command of a scene, which must not be credited to the user.
-    pub(super) fn print_new_events<M: Inspect + Default>(
-        &mut self,
-        world: &mut World<M>,
-        is_scripted: bool,
-    ) -> io::Result<()> {
+    pub(super) fn print_new_events(&mut self, world: &mut Simulation, is_scripted: bool) -> io::Result<()> {
         let requests = world.request_ids();
         let records = world.drain_records();
 
@@ -132,10 +124,10 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         not(feature = "tui"),
         expect(unused_variables, reason = "this build reads no plain scripts")
     )]
-    pub(super) fn print_view_command<M: Inspect + Default>(
+    pub(super) fn print_view_command(
         &mut self,
         line: &str,
-        world: &mut World<M>,
+        world: &mut Simulation,
         scene: &SceneTexts,
         stderr: &mut impl Write,
     ) -> io::Result<()> {

@@ -10,7 +10,6 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::ScriptViewRequest;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{ProgramSource, TimedCommand};
 
 use super::RunArgs;
@@ -51,7 +50,7 @@ pub(super) struct RunTimeline {
 
 impl RunPlan {
     /// Plans the run of `cluster`, and prints the warnings about its script.
-    pub(super) fn new<M: Inspect + Default>(
+    pub(super) fn new(
         mut cluster: PreparedCluster,
         save_folders: &SaveFolders,
         args: &RunArgs,
@@ -74,7 +73,7 @@ impl RunPlan {
             Some(ScriptForm::Plain(_)) => TimeTravel::Possible,
             _ => TimeTravel::Impossible,
         };
-        let timeline = RunTimeline::take_from_cluster::<M>(
+        let timeline = RunTimeline::take_from_cluster(
             &mut cluster,
             save_folders,
             new_programs(rehearsal_time_travel).into_source().as_deref(),
@@ -93,7 +92,7 @@ impl RunPlan {
 
 impl RunTimeline {
     /// Takes the script out of `cluster`, schedules its commands, and decides when the run ends.
-    fn take_from_cluster<M: Inspect + Default>(
+    fn take_from_cluster(
         cluster: &mut PreparedCluster,
         save_folders: &SaveFolders,
         rehearsal_programs: Option<&dyn ProgramSource>,
@@ -125,7 +124,7 @@ impl RunTimeline {
             Some(duration_end)
         };
         let schedule =
-            cluster.take_script_and_build_schedule::<M>(save_folders, rehearsal_programs, time_limit)?;
+            cluster.take_script_and_build_schedule(save_folders, rehearsal_programs, time_limit)?;
         for remark in &schedule.remarks {
             writeln!(stderr, "warning: {remark}")?;
         }

@@ -10,9 +10,8 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStep, PlayerStopReason};
 use raft_play_labs::programs::Programs;
 use raft_play_labs::programs::observed::check_no_spawn_error;
-use raft_server::machine::Inspect;
 use raft_simulator::explain::phrases::format_count;
-use raft_simulator::playground::{Rewind, TimedCommand, World};
+use raft_simulator::playground::{Rewind, Simulation, TimedCommand};
 
 use super::output::RunOutputWriter;
 use super::plan::RunTimeline;
@@ -75,9 +74,9 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
     ///
     /// `postponed_count` is the number of commands that the save has scheduled for after the end.
     /// They don't count as skipped.
-    pub(super) fn play_timeline<M: Inspect + Default>(
+    pub(super) fn play_timeline(
         &mut self,
-        world: &mut World<M>,
+        world: &mut Simulation,
         timeline: &RunTimeline,
         scene: &SceneTexts,
         postponed_count: usize,
@@ -143,9 +142,9 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
     ///
     /// `commands` counts from the start of the run. The ones that were already executed are
     /// skipped.
-    fn play_commands<M: Inspect + Default>(
+    fn play_commands(
         &mut self,
-        world: &mut World<M>,
+        world: &mut Simulation,
         player: CommandPlayer,
         commands: &[TimedCommand],
         script_path: &Path,
@@ -196,9 +195,9 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
     }
 
     /// Prints the buffered events if the batch is full, or if a command is executed next.
-    fn flush_events_if_due<M: Inspect + Default>(
+    fn flush_events_if_due(
         &mut self,
-        world: &mut World<M>,
+        world: &mut Simulation,
         commands: &[TimedCommand],
         event_count: u32,
     ) -> Result<(), CliError> {
@@ -217,9 +216,9 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
     }
 
     /// Records the moment at which `command` was really executed, and prints its events.
-    fn record_command_and_print_events<M: Inspect + Default>(
+    fn record_command_and_print_events(
         &mut self,
-        world: &mut World<M>,
+        world: &mut Simulation,
         command: &TimedCommand,
     ) -> Result<(), CliError> {
         let now = world.now();
@@ -240,7 +239,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
     }
 
     /// Prints the buffered events. Fails after Ctrl-C, or if a user's program could not start.
-    fn flush_events<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Result<(), CliError> {
+    fn flush_events(&mut self, world: &mut Simulation) -> Result<(), CliError> {
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }

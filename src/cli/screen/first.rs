@@ -11,7 +11,6 @@ use raft_play_screen::app::Start;
 use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::begin::ClusterDataFolder;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
 use super::programs_with_time_travel;
@@ -66,7 +65,7 @@ impl ScreenStartupPlan {
     /// Decides what the screen opens for `start`.
     ///
     /// `configured_nodes` is the number of servers in the user's configuration.
-    pub(super) fn new<M: Inspect + Default>(
+    pub(super) fn new(
         mut start: RunStartSpec,
         save_folders: &SaveFolders,
         args: &ScreenArgs,
@@ -90,7 +89,7 @@ impl ScreenStartupPlan {
 
         let data_folder = args.data_dir.clone().map(ClusterDataFolder::from);
         let Some(opening) = opening_for_unmodified_subject(&start, args) else {
-            return Self::with_prepared_cluster::<M>(start, save_folders, data_folder);
+            return Self::with_prepared_cluster(start, save_folders, data_folder);
         };
         Ok(Self {
             data_folder,
@@ -101,7 +100,7 @@ impl ScreenStartupPlan {
     }
 
     /// Prepares the cluster of `start` as `run` would, and returns a plan that opens that cluster.
-    fn with_prepared_cluster<M: Inspect + Default>(
+    fn with_prepared_cluster(
         mut start: RunStartSpec,
         save_folders: &SaveFolders,
         mut data_folder: Option<ClusterDataFolder>,
@@ -114,7 +113,7 @@ impl ScreenStartupPlan {
         };
 
         let cluster = start
-            .prepare_clusters::<M>(save_folders)?
+            .prepare_clusters(save_folders)?
             .pop()
             .expect("a start has a cluster");
         let opening = match &cluster.source {
@@ -180,7 +179,7 @@ impl ScreenStartupPlan {
     }
 
     /// Finds the exact moment of each command of the script. Returns `None` if there is no script.
-    pub(super) fn rehearse_script<M: Inspect + Default>(
+    pub(super) fn rehearse_script(
         &mut self,
         save_store: &SaveFolders,
         args: &ScreenArgs,
@@ -201,7 +200,7 @@ impl ScreenStartupPlan {
         }
 
         let programs = programs_with_time_travel(&args.programs).into_source();
-        let schedule = cluster.take_script_and_build_schedule::<M>(save_store, programs.as_deref(), None)?;
+        let schedule = cluster.take_script_and_build_schedule(save_store, programs.as_deref(), None)?;
         self.remarks.extend(schedule.remarks);
 
         let start_time = cluster.start_time();

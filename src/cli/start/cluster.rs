@@ -15,9 +15,8 @@ use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
 use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lecture};
-use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{
-    HostKind, MachineVtable, ProgramSource, Settings, TimedCommand, World, has_figure_2, stored_nodes_of,
+    HostKind, MachineVtable, ProgramSource, Settings, Simulation, TimedCommand, has_figure_2, stored_nodes_of,
 };
 
 use super::script::{RunSchedule, ScriptCommands, ScriptForm};
@@ -59,14 +58,14 @@ impl RunStartSpec {
     /// Prepares the clusters of the run, in order. Only a lecture has several.
     ///
     /// The last cluster gets the data folder, and the script is moved out of `self` into it.
-    pub(crate) fn prepare_clusters<M: Inspect + Default>(
+    pub(crate) fn prepare_clusters(
         &mut self,
         save_store: &SaveFolders,
     ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = match self.subject.clone() {
             RunSubject::New => {
                 self.inherit_figure_2_from_data_dir();
-                vec![self.prepare_new_cluster::<M>(save_store.machine_vtable())?]
+                vec![self.prepare_new_cluster(save_store.machine_vtable())?]
             }
             RunSubject::Logs(state) => vec![self.prepare_typed_logs(state)?],
             RunSubject::Save(name) => vec![self.prepare_saved_cluster(save_store.load_run(&name)?, name)?],
@@ -142,10 +141,7 @@ impl RunStartSpec {
     }
 
     /// Prepares new servers, or those of the data folder.
-    fn prepare_new_cluster<M: Inspect + Default>(
-        &self,
-        vtable: &'static MachineVtable,
-    ) -> Result<PreparedCluster, CliError> {
+    fn prepare_new_cluster(&self, vtable: &'static MachineVtable) -> Result<PreparedCluster, CliError> {
         let seed = self.seed.unwrap_or(DEFAULT_SEED);
 
         // Printed hashes depend on `--figure-2` starting from this minimal scene. A fresh cluster would have the
@@ -175,7 +171,7 @@ impl RunStartSpec {
 
         // The past of a save can describe a fresh cluster only with the default rules. So a cluster
         // with other rules is started once, and the run begins from an image of that state.
-        let mut started = start_cluster::<M>(vtable, source, None, HostKind::Inline, None)?;
+        let mut started = start_cluster(vtable, source, None, HostKind::Inline, None)?;
         let save = Save {
             title: None,
             notes: Vec::new(),
@@ -382,11 +378,11 @@ impl PreparedCluster {
 
     /// Starts a copy of the cluster that has no files. The user's programs can't be copied, so they
     /// are started once more.
-    pub(crate) fn start_copy<M: Inspect + Default>(
+    pub(crate) fn start_copy(
         &self,
         vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
-    ) -> Result<StartedCluster<M>, CliError> {
+    ) -> Result<StartedCluster, CliError> {
         // If the run resumes from the data folder, the copy must read its state from there too.
         let mut folder_to_resume = None;
         if let (WorldSource::Fresh { .. }, Some(folder)) = (&self.source, &self.data_dir)
@@ -395,7 +391,7 @@ impl PreparedCluster {
             folder_to_resume = Some(folder.clone());
         }
         let has_files = folder_to_resume.is_some();
-        let mut started = start_cluster::<M>(
+        let mut started = start_cluster(
             vtable,
             self.source.clone(),
             programs,
@@ -406,18 +402,17 @@ impl PreparedCluster {
         // Detach the copy from the folder before any event, so that the real run finds it
         // unchanged.
         if has_files {
-            started.world =
-                World::restore_with_vtable(vtable, started.world.image()?, HostKind::Inline, None)?;
+            started.world = Simulation::restore(vtable, started.world.image()?, HostKind::Inline, None)?;
         }
         Ok(started)
     }
 
     /// Starts a copy of the cluster, on which typed commands can be tried out before the real run.
-    pub(crate) fn start_rehearsal<M: Inspect + Default>(
+    pub(crate) fn start_rehearsal(
         &self,
         vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
-    ) -> Result<Rehearsal<M>, CliError> {
+    ) -> Result<Rehearsal, CliError> {
         let StartedCluster {
             world,
             scheduled,
@@ -428,9 +423,7 @@ impl PreparedCluster {
         // With the displayed names, a number means the same server as on the screen, even if a row
         // of the typed logs was called `1`.
         let server_names = scene.server_names();
-        Ok(Rehearsal::new(world, &scheduled)
-            .with_state_machine(vtable)
-            .with_server_names(server_names))
+        Ok(Rehearsal::new(world, &scheduled).with_server_names(server_names))
     }
 
     /// Applies the limits of the cluster's task to a script. Returns the first timed command that
@@ -445,7 +438,7 @@ impl PreparedCluster {
 
         match form {
             ScriptForm::Timed(timed) | ScriptForm::Recorded(timed) => {
-                let rehearsal = self.start_rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
+                let rehearsal = self.start_rehearsal(MachineVtable::key_value(), None)?;
                 Ok(task_limits
                     .require_permitted_script_lines(rehearsal, &timed.orders)
                     .err())
@@ -460,7 +453,7 @@ impl PreparedCluster {
     }
 
     /// Takes the script out of the cluster, and finds the exact moment of each command.
-    pub(crate) fn take_script_and_build_schedule<M: Inspect + Default>(
+    pub(crate) fn take_script_and_build_schedule(
         &mut self,
         save_store: &SaveFolders,
         programs: Option<&dyn ProgramSource>,
@@ -480,7 +473,7 @@ impl PreparedCluster {
         // A time limit bounds the rehearsal of timed commands, so it needs no budget of events.
         let is_bounded_by_time = time_limit.is_some() && !matches!(script.form, ScriptForm::Plain(_));
         let start_rehearsal = || {
-            let rehearsal = self.start_rehearsal::<M>(save_store.machine_vtable(), programs)?;
+            let rehearsal = self.start_rehearsal(save_store.machine_vtable(), programs)?;
             if is_bounded_by_time {
                 Ok(rehearsal.with_event_budget(u64::MAX))
             } else {

@@ -12,7 +12,6 @@ use raft_play_files::save::text::read_text;
 use raft_play_files::teaching::slides::{
     AuthorFinding, ParsedCommandScript, PlayedScript, ScriptViewRequest, has_raft_code_block,
 };
-use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
 use super::kind::{has_only_comments, has_plain_command, is_ron};
@@ -145,12 +144,12 @@ impl ScriptCommands {
     ///
     /// Typed commands, such as `isolate leader`, depend on the state of the cluster. They are
     /// resolved on a copy, which `start_rehearsal` starts.
-    pub(super) fn into_schedule<M: Inspect + Default>(
+    pub(super) fn into_schedule(
         self,
         save_store: &SaveFolders,
         scheduled_by_save: &[TimedCommand],
         time_limit: Option<VirtualTime>,
-        start_rehearsal: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
+        start_rehearsal: impl FnOnce() -> Result<Rehearsal, CliError>,
     ) -> Result<RunSchedule, CliError> {
         let has_end = self.has_end();
         let name = self.path.display().to_string();

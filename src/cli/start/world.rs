@@ -9,7 +9,7 @@ use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::{Overwrite, Past, Save, SaveFolders, SavedRun};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{
-    HostKind, MachineVtable, Narrator, ProgramSource, ServerNames, Settings, TimedCommand, World,
+    HostKind, MachineVtable, Narrator, ProgramSource, ServerNames, Settings, Simulation, TimedCommand,
     WorldOptions, stored_nodes_of,
 };
 
@@ -60,8 +60,8 @@ pub(crate) fn open_save_folders(vtable: &'static MachineVtable, limit_mib: u64) 
 }
 
 /// A running cluster, with everything that is needed to describe its events.
-pub(crate) struct StartedCluster<M> {
-    pub(crate) world: World<M>,
+pub(crate) struct StartedCluster {
+    pub(crate) world: Simulation,
     pub(crate) narrator: Narrator,
     pub(crate) scene: SceneTexts,
     /// The commands that the save has scheduled, in order of time.
@@ -88,13 +88,13 @@ impl SceneTexts {
 }
 
 /// Starts the cluster that `source` describes. Only a fresh cluster runs the user's `programs`.
-pub(crate) fn start_cluster<M: Inspect + Default>(
+pub(crate) fn start_cluster(
     vtable: &'static MachineVtable,
     source: WorldSource,
     programs: Option<&dyn ProgramSource>,
     host: HostKind,
     data_dir: Option<PathBuf>,
-) -> Result<StartedCluster<M>, CliError> {
+) -> Result<StartedCluster, CliError> {
     match source {
         WorldSource::Fresh { nodes, seed, rules } => {
             let stored_nodes = match &data_dir {
@@ -120,11 +120,11 @@ pub(crate) fn start_cluster<M: Inspect + Default>(
 }
 
 /// Starts new servers, or resumes those in the data folder of `options`.
-fn start_fresh_cluster<M: Inspect + Default>(
+fn start_fresh_cluster(
     vtable: &'static MachineVtable,
     options: WorldOptions,
     programs: Option<&dyn ProgramSource>,
-) -> Result<StartedCluster<M>, CliError> {
+) -> Result<StartedCluster, CliError> {
     let started_programs = programs.map(|programs| programs.start(options.nodes)).transpose();
     let started_programs = started_programs.map_err(CliError::Usage)?.unwrap_or_default();
 
@@ -135,11 +135,11 @@ fn start_fresh_cluster<M: Inspect + Default>(
 
     // The logs in a data folder have entries that no record of this run names.
     let has_data_folder = options.data_dir.is_some();
-    let mut world = World::begin_with_vtable(vtable, options, started_programs)?;
+    let mut world = Simulation::begin(vtable, options, started_programs)?;
     let narrator = if has_data_folder {
-        Narrator::from_here::<M>(&world.snapshot())
+        Narrator::for_running_cluster(vtable.describe, &world.snapshot())
     } else {
-        Narrator::new(M::describe)
+        Narrator::new(vtable.describe)
     };
     let narrator = world.configure_narrator(narrator);
     Ok(StartedCluster {
@@ -151,13 +151,13 @@ fn start_fresh_cluster<M: Inspect + Default>(
 }
 
 /// Restores a cluster from a save. If there is a data folder, the labels are written to it too.
-fn restore_saved_cluster<M: Inspect + Default>(
+fn restore_saved_cluster(
     vtable: &'static MachineVtable,
     save: Save,
     labels: Option<LogTableLabels>,
     host: HostKind,
     data_dir: Option<&Path>,
-) -> Result<StartedCluster<M>, CliError> {
+) -> Result<StartedCluster, CliError> {
     let Save {
         title,
         notes,
@@ -167,12 +167,12 @@ fn restore_saved_cluster<M: Inspect + Default>(
     } = save;
     let scene = SceneTexts { title, notes, labels };
 
-    let mut world = World::restore_with_vtable(vtable, image, host, data_dir.map(Path::to_owned))?;
+    let mut world = Simulation::restore(vtable, image, host, data_dir.map(Path::to_owned))?;
     if let Some(folder) = data_dir {
         write_labels(folder, scene.labels.as_ref())?;
     }
 
-    let narrator = Narrator::from_here::<M>(&world.snapshot());
+    let narrator = Narrator::for_running_cluster(vtable.describe, &world.snapshot());
     let narrator = world
         .configure_narrator(narrator)
         .with_server_names(scene.server_names());
@@ -186,8 +186,8 @@ fn restore_saved_cluster<M: Inspect + Default>(
 
 /// Saves a cluster to `path`. Replaces an existing file, because the user has named it on the
 /// command line.
-pub(crate) fn save_cluster<M: Inspect + Default>(
-    world: &mut World<M>,
+pub(crate) fn save_cluster(
+    world: &mut Simulation,
     scene: SceneTexts,
     (scheduled, past, joined_commands): (Vec<TimedCommand>, Option<Past>, JoinedCommandPositions),
     (path, save_folders): (&Path, &SaveFolders),

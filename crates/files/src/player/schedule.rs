@@ -3,8 +3,7 @@
 use std::collections::VecDeque;
 
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::Inspect;
-use raft_simulator::playground::{TimedCommand, World};
+use raft_simulator::playground::{Simulation, TimedCommand};
 
 use super::PlayableCluster;
 
@@ -42,7 +41,7 @@ impl CommandSchedule {
     }
 
     /// Returns the first pending command, unless the world can't reach its time.
-    fn peek_reachable_command<M: Inspect + Default>(&self, world: &World<M>) -> Option<&TimedCommand> {
+    fn peek_reachable_command(&self, world: &Simulation) -> Option<&TimedCommand> {
         let command = self.commands.front()?;
 
         // Time stands still in manual mode, so a future command never becomes due.
@@ -53,14 +52,14 @@ impl CommandSchedule {
     }
 
     /// Returns the time of the world's next event or of the next command, whichever is earlier.
-    pub fn next_event_at<M: Inspect + Default>(&self, world: &World<M>) -> Option<VirtualTime> {
+    pub fn next_event_at(&self, world: &Simulation) -> Option<VirtualTime> {
         let command_time = self.peek_reachable_command(world).map(|command| command.at);
         let event_time = world.next_event_at();
         [event_time, command_time].into_iter().flatten().min()
     }
 
     /// Returns the number of events and scheduled commands that were executed at the current time.
-    pub fn executed_event_count_at_current_time<M: Inspect + Default>(&self, world: &World<M>) -> u32 {
+    pub fn executed_event_count_at_current_time(&self, world: &Simulation) -> u32 {
         let commands_at_current_time = if self.last_taken_at == world.now() {
             self.taken_count
         } else {
@@ -71,10 +70,7 @@ impl CommandSchedule {
 
     /// If the next command is due before the world's next event, advances time to the command and
     /// removes it from the queue. The caller must execute the returned command.
-    pub fn advance_to_and_take_due_command<M: Inspect + Default>(
-        &mut self,
-        world: &mut World<M>,
-    ) -> Option<TimedCommand> {
+    pub fn advance_to_and_take_due_command(&mut self, world: &mut Simulation) -> Option<TimedCommand> {
         let command = self.peek_reachable_command(world)?;
         if world.is_halted() {
             return None;

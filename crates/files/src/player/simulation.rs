@@ -1,8 +1,7 @@
 //! The operations of a cluster that the player needs.
 
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::Inspect;
-use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand, World};
+use raft_simulator::playground::{ClusterView, Command, CommandError, Simulation, TimedCommand};
 
 use crate::language::ChangeLevel;
 
@@ -66,9 +65,9 @@ pub trait PlayableCluster {
     }
 }
 
-impl<M: Inspect + Default> PlayableCluster for World<M> {
+impl PlayableCluster for Simulation {
     fn now(&self) -> VirtualTime {
-        World::now(self)
+        Simulation::now(self)
     }
 
     fn executed_event_count_at_current_time(&self) -> u32 {
@@ -76,7 +75,7 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        World::next_event_at(self)
+        Simulation::next_event_at(self)
     }
 
     fn execute_next_event(&mut self) -> bool {
@@ -92,7 +91,7 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
     }
 
     fn is_halted(&self) -> bool {
-        World::is_halted(self)
+        Simulation::is_halted(self)
     }
 
     fn resume_after_violation(&mut self) {
@@ -100,6 +99,6 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
     }
 
     fn snapshot(&mut self) -> ClusterView {
-        World::snapshot(self)
+        Simulation::snapshot(self)
     }
 }

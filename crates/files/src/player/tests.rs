@@ -1,11 +1,13 @@
 use raft_consensus::Rule;
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, Settings, Switch, World, WorldOptions};
+use raft_simulator::playground::{
+    Command, HostKind, MachineVtable, Settings, Simulation, Switch, World, WorldOptions,
+};
 
 use super::*;
 use crate::teaching::without::Counterexample;
 
-fn new_world() -> World<KeyValue> {
+fn new_world() -> Simulation {
     let options = WorldOptions {
         nodes: 3,
         seed: 5,
@@ -13,7 +15,7 @@ fn new_world() -> World<KeyValue> {
         host: HostKind::Inline,
         data_dir: None,
     };
-    World::new(options).unwrap()
+    World::<KeyValue>::new(options).map(Simulation::from).unwrap()
 }
 
 fn at_millis(millis: u64) -> VirtualTime {
@@ -88,7 +90,7 @@ fn frames_and_interruptions_do_not_move_the_goal() {
                 frame_millis += 7;
             }
         }
-        let end_state = |world: &World<KeyValue>| (world.now(), world.carried_out(), world.trace_hash());
+        let end_state = |world: &Simulation| (world.now(), world.carried_out(), world.trace_hash());
         assert_eq!(end_state(&framed), end_state(&uninterrupted), "{text}");
     }
 }
@@ -124,7 +126,15 @@ fn counts_events_after_the_last_command() {
 #[test]
 fn stops_at_a_violation_only_if_asked() {
     let scene = Counterexample::of(Rule::OneVotePerTerm).scene().unwrap().save;
-    let restore_world = || World::<KeyValue>::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
+    let restore_world = || {
+        Simulation::restore(
+            MachineVtable::key_value(),
+            scene.image.clone(),
+            HostKind::Inline,
+            None,
+        )
+        .unwrap()
+    };
     let player = CommandPlayer::through_time(at_millis(2_000)).with_commands(scene.then.clone());
 
     let mut stopped = restore_world();

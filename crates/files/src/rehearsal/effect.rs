@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, VirtualTime};
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{ClusterView, Command, Condition, NodeView, Requests, RoleView};
 
 use super::{Rehearsal, RehearsalError};
@@ -224,7 +223,7 @@ pub fn run_ahead_to_find_last_change<S: PlayableCluster, E>(
     Ok((last_change_time, last_change_event_count))
 }
 
-impl<M: Inspect + Default> Rehearsal<M> {
+impl Rehearsal {
     /// Runs until the latest commands have taken full effect. See [`run_ahead_to_find_last_change`].
     pub(crate) fn run_until_settled(&mut self, includes_elections: bool) -> Result<(), RehearsalError> {
         // Looking ahead needs a checkpoint to return to. Without one, run for a fixed duration.

@@ -25,7 +25,11 @@ pub struct EditedServer {
 ///
 /// Everything that depends on the server's old state is dropped: the messages that it sent, its
 /// pending writes and requests, and a leader's replication progress for it.
-pub(crate) fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Result<Save, SaveError> {
+pub(crate) fn edited(
+    save: &Save,
+    server: &EditedServer,
+    vtable: &'static MachineVtable,
+) -> Result<Save, SaveError> {
     edit_node_file(save, server, vtable, |_| {})
 }
 
@@ -34,7 +38,7 @@ pub(crate) fn edited_with_vote(
     save: &Save,
     server: &EditedServer,
     vote: Option<NodeId>,
-    vtable: &MachineVtable,
+    vtable: &'static MachineVtable,
 ) -> Result<Save, SaveError> {
     edit_node_file(save, server, vtable, |node| node.vote = vote)
 }
@@ -43,7 +47,7 @@ pub(crate) fn edited_with_vote(
 fn edit_node_file(
     save: &Save,
     server: &EditedServer,
-    vtable: &MachineVtable,
+    vtable: &'static MachineVtable,
     adjust_node: impl Fn(&mut NodeFile),
 ) -> Result<Save, SaveError> {
     let mut file = to_file::to_save_file(save, vtable);

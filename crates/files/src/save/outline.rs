@@ -4,8 +4,7 @@
 //! Replaying the past restores these. If the replay fails, the cluster continues from the outline.
 
 use raft_play_syntax::past;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, MachineVtable, World};
+use raft_simulator::playground::{HostKind, MachineVtable, Simulation};
 
 use super::format::{LinkFile, NodeFile, NodesFile, SaveFile};
 use super::{Fingerprint, SaveError, SavedRun, render};
@@ -35,7 +34,13 @@ impl SavedRun {
 
     /// Returns the fingerprint of the saved cluster, or `None` if it can't be restored.
     fn cluster_fingerprint(&self) -> Option<Fingerprint> {
-        let mut world = World::<KeyValue>::restore(self.save.image.clone(), HostKind::Inline, None).ok()?;
+        let mut world = Simulation::restore(
+            MachineVtable::key_value(),
+            self.save.image.clone(),
+            HostKind::Inline,
+            None,
+        )
+        .ok()?;
         Some(Fingerprint::of(&world.snapshot()))
     }
 }

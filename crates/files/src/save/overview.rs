@@ -54,7 +54,7 @@ struct CommandHistory<'a> {
 /// # Errors
 ///
 /// If the text does not have the structure of a save for this state machine.
-pub fn description_of(text: &str, name: &str, vtable: &MachineVtable) -> Result<String, SaveError> {
+pub fn description_of(text: &str, name: &str, vtable: &'static MachineVtable) -> Result<String, SaveError> {
     let mut file = parse_save_file(text, name)?;
     check_machine_name(&file, name, vtable)?;
 

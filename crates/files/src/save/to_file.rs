@@ -45,7 +45,7 @@ pub(super) fn to_save_file(save: &Save, vtable: &MachineVtable) -> SaveFile {
     SaveFile {
         version: Some(required_save_version(save, vtable)),
         trace: Some(u64::from(TRACE_VERSION)),
-        machine: vtable.name.map(str::to_owned),
+        machine: vtable.name().map(str::to_owned),
         title: save.title.clone(),
         notes: save.notes.iter().cloned().map(Into::into).collect(),
         labels: None,

@@ -3,9 +3,8 @@
 //! A typed command such as `"isolate leader"` depends on the state of the cluster. It is resolved
 //! to concrete commands by simulating the run up to that point.
 
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
-    Command, HostKind, ImageError, ServerNames, TimedCommand, World, WorldImage,
+    Command, HostKind, ImageError, MachineVtable, ServerNames, Simulation, TimedCommand, WorldImage,
 };
 
 use super::format::SaveFile;
@@ -21,7 +20,12 @@ use crate::rehearsal::Rehearsal;
 impl Rehearsal {
     /// Starts a rehearsal from a save's cluster, with the save's scheduled commands.
     pub fn of(save: &Save) -> Result<Self, ImageError> {
-        let world = World::restore(save.image.clone(), HostKind::Inline, None)?;
+        let world = Simulation::restore(
+            MachineVtable::key_value(),
+            save.image.clone(),
+            HostKind::Inline,
+            None,
+        )?;
         Ok(Self::new(world, &save.then))
     }
 }
@@ -176,7 +180,7 @@ impl UnresolvedSaveParts {
 
     /// Starts a simulation of the saved cluster that knows the save's server names.
     fn start_rehearsal(&self, image: &WorldImage, schedule: &[TimedCommand]) -> Rehearsal {
-        let world = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None)
+        let world = Simulation::restore(MachineVtable::key_value(), image.clone(), HostKind::Inline, None)
             .expect("the image was restored before");
         Rehearsal::new(world, schedule).with_server_names(self.server_names.clone())
     }

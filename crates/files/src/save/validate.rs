@@ -1,6 +1,6 @@
 //! Turns a parsed file into a save, if its cluster, notes and scheduled commands are possible.
 
-use raft_simulator::playground::{Command, CommandError, MachineVtable, NODES_MAX};
+use raft_simulator::playground::{CommandError, HostKind, MachineVtable, NODES_MAX, Simulation};
 
 use super::format::SaveFile;
 use super::from_file::LocatedSaveProblem;
@@ -23,7 +23,7 @@ pub(super) fn validate_and_build_save(
     file: SaveFile,
     text: &str,
     name: &str,
-    vtable: &MachineVtable,
+    vtable: &'static MachineVtable,
 ) -> Result<Save, SaveError> {
     build_save(file, text, name, vtable, ClusterStartValidation::Needed)
 }
@@ -33,7 +33,7 @@ pub(super) fn build_save(
     file: SaveFile,
     text: &str,
     name: &str,
-    vtable: &MachineVtable,
+    vtable: &'static MachineVtable,
     validation: ClusterStartValidation,
 ) -> Result<Save, SaveError> {
     let error_at = |location: Option<SaveProblemLocation>, problem: String| SaveError::Scene {
@@ -62,17 +62,20 @@ pub(super) fn build_save(
     let solution = file.solution.clone();
     let is_running_cluster = file.trace.is_some();
 
-    // Build the cluster. Starting it shows that it is possible, and yields a command validator.
+    // Build the cluster. Starting it shows that it is possible.
     let image = from_file::build_world_image(file)
         .map_err(|LocatedSaveProblem { location, problem }| error_at(location, problem.0))?;
-    let command_validator = match validation {
+    let started_cluster = match validation {
         ClusterStartValidation::Needed => {
-            let validator = (vtable.try_image)(image.clone()).map_err(|source| SaveError::Image {
-                name: name.to_owned(),
-                place: format_error_position(text, source.node().map(SaveProblemLocation::Node)),
-                source: Box::new(source),
-            })?;
-            Some(validator)
+            let cluster =
+                Simulation::restore(vtable, image.clone(), HostKind::Inline, None).map_err(|source| {
+                    SaveError::Image {
+                        name: name.to_owned(),
+                        place: format_error_position(text, source.node().map(SaveProblemLocation::Node)),
+                        source: Box::new(source),
+                    }
+                })?;
+            Some(cluster)
         }
         ClusterStartValidation::Done => None,
     };
@@ -88,8 +91,8 @@ pub(super) fn build_save(
 
     // The notes of a running cluster can be about servers that joined or will join.
     if !is_running_cluster
-        && let Some(validator) = command_validator
-        && let Some((index, problem)) = find_impossible_note(&notes, &validator, image.nodes.len() as u64)
+        && let Some(cluster) = started_cluster
+        && let Some((index, problem)) = find_impossible_note(&notes, &cluster, image.nodes.len() as u64)
     {
         return Err(error_at_note(index, problem));
     }
@@ -128,12 +131,12 @@ pub(super) fn check_machine_name(
 /// never be executed. Returns its index and a description of the problem.
 fn find_impossible_note(
     notes: &[SceneNote],
-    validate_command: &dyn Fn(&Command) -> Option<CommandError>,
+    cluster: &Simulation,
     node_count: u64,
 ) -> Option<(usize, String)> {
     let can_cluster_grow = notes.iter().any(SceneNote::adds_servers);
     for (index, note) in notes.iter().enumerate() {
-        if let Some(problem) = find_problem_in_note(note, validate_command, node_count, can_cluster_grow) {
+        if let Some(problem) = find_problem_in_note(note, cluster, node_count, can_cluster_grow) {
             return Some((index, problem));
         }
     }
@@ -144,7 +147,7 @@ fn find_impossible_note(
 /// adds servers.
 fn find_problem_in_note(
     note: &SceneNote,
-    validate_command: &dyn Fn(&Command) -> Option<CommandError>,
+    cluster: &Simulation,
     node_count: u64,
     can_cluster_grow: bool,
 ) -> Option<String> {
@@ -164,7 +167,10 @@ fn find_problem_in_note(
         return Some(problem);
     }
 
-    let error = lecture.commands.iter().find_map(validate_command)?;
+    let error = lecture
+        .commands
+        .iter()
+        .find_map(|command| cluster.never_possible(command))?;
     let may_server_join_later = can_cluster_grow && matches!(error, CommandError::NoSuchNode(..));
     if may_server_join_later {
         return None;

@@ -64,8 +64,7 @@ pub mod typed;
 mod unknown;
 pub mod votes;
 
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{ClusterView, Command, HostKind, World};
+use raft_simulator::playground::{ClusterView, Command, HostKind, MachineVtable, Simulation};
 use serde::Serialize;
 
 use self::happens::QueriedClusterMoment;
@@ -459,8 +458,14 @@ fn find_corruption(save: &Save, cluster: &ClusterView, state: &State) -> Option<
     Some(violation.detail.clone())
 }
 
-fn restore_world(save: &Save) -> Result<World<KeyValue>, String> {
-    World::restore(save.image.clone(), HostKind::Inline, None).map_err(|error| error.to_string())
+fn restore_world(save: &Save) -> Result<Simulation, String> {
+    Simulation::restore(
+        MachineVtable::key_value(),
+        save.image.clone(),
+        HostKind::Inline,
+        None,
+    )
+    .map_err(|error| error.to_string())
 }
 
 /// Counts the rounds that start with an election, as opposed to those of a current leader.

@@ -9,14 +9,13 @@ use raft_play_files::save::{self, Save};
 use raft_play_files::teaching::course::Course;
 use raft_play_files::teaching::possible::{Answer, Entry, Outlook, Question, State, Verdict};
 use raft_play_files::teaching::{homework, possible};
-use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{ClusterView, Command, DiskSettings, NodeView, Span, Switch, World};
+use raft_simulator::playground::{ClusterView, Command, DiskSettings, NodeView, Simulation, Span, Switch};
 
 use super::FIGURE_8;
 use crate::{replay_commands, restore_world};
 
-pub(super) fn restore_without_records(save: &Save) -> World<KeyValue> {
+pub(super) fn restore_without_records(save: &Save) -> Simulation {
     let mut world = restore_world(save.image.clone());
     world.keep_no_records();
     world
@@ -24,9 +23,9 @@ pub(super) fn restore_without_records(save: &Save) -> World<KeyValue> {
 
 /// Executes a random command and then up to 13 events. Calls `on_state` after each of them.
 pub(super) fn execute_random_action(
-    world: &mut World<KeyValue>,
+    world: &mut Simulation,
     random: &mut Random,
-    mut on_state: impl FnMut(&mut World<KeyValue>),
+    mut on_state: impl FnMut(&mut Simulation),
 ) {
     let cluster = world.snapshot();
     let ids: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();

@@ -9,9 +9,8 @@ use raft_consensus::types::NodeId;
 use raft_play_files::save::{self, Save};
 use raft_play_files::teaching::possible;
 use raft_play_files::teaching::possible::{Question, State, Verdict};
-use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{Command, Switch, World};
+use raft_simulator::playground::{Command, Simulation, Switch};
 
 use super::runs::{execute_random_action, restore_without_records};
 use crate::run_for_millis;
@@ -188,7 +187,7 @@ fn remove_terms(logs: &str) -> String {
 }
 
 /// Lets a random majority elect a server from the lowest term, before it hears of a later one.
-fn elect_stale_server(world: &mut World<KeyValue>, random: &mut Random) {
+fn elect_stale_server(world: &mut Simulation, random: &mut Random) {
     let nodes = random.shuffled(world.snapshot().nodes);
     let candidate = nodes.iter().min_by_key(|node| node.term).unwrap();
     let target_term = random.one_of(&nodes.iter().map(|node| node.term).collect::<Vec<_>>());

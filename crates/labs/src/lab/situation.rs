@@ -5,11 +5,10 @@ use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::describe_actual_state;
 use raft_play_files::save::script::Script;
-use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    Command, HostKind, ProgramSource, ServerNames, Settings, TimedCommand, World, WorldError, WorldOptions,
-    WrongStep,
+    Command, HostKind, MachineVtable, ProgramSource, ServerNames, Settings, Simulation, TimedCommand,
+    WorldError, WorldOptions, WrongStep,
 };
 
 use super::stages::{LabTestSituation, first_stage_enforcing};
@@ -187,7 +186,7 @@ impl LabTestSituation {
             data_dir: None,
         };
         let running_programs = programs.start(self.nodes).map_err(LabStartError::Programs)?;
-        let mut world = World::with_programs(options, running_programs)?;
+        let mut world = Simulation::begin(MachineVtable::key_value(), options, running_programs)?;
 
         let can_check_facts = self.can_check_facts(programs);
         let mut executed_count = 0;
@@ -208,7 +207,7 @@ impl LabTestSituation {
     /// violated guarantee is a failure, and refused commands are skipped.
     fn play_until_failure(
         &self,
-        world: &mut World<KeyValue>,
+        world: &mut Simulation,
         commands: &[TimedCommand],
         executed_count: &mut usize,
         can_check_facts: bool,
@@ -251,7 +250,7 @@ impl LabTestSituation {
 
 /// Returns the first step that breaks a rule of `stage` or of an earlier stage. Such a step can be
 /// harmless in this run, but harmful with another seed.
-fn find_wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> {
+fn find_wrong_step(world: &Simulation, stage: usize) -> Option<&WrongStep> {
     world
         .wrong_steps()
         .iter()
@@ -260,7 +259,7 @@ fn find_wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> 
 
 /// The result of running the commands of a situation.
 struct LabSituationRun {
-    world: World<KeyValue>,
+    world: Simulation,
     /// The commands up to the first failure.
     executed_commands: Vec<TimedCommand>,
     /// Description of the first failure: a refused command, a violated guarantee, or a false fact.

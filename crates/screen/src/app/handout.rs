@@ -3,7 +3,6 @@
 use raft_play_files::save::shipped_text;
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::slides::find_included_lecture_text;
-use raft_server::machine::KeyValue;
 
 use super::{App, Start};
 use crate::activity::lecture::play_and_visit_each_slide;
@@ -35,7 +34,7 @@ pub fn handout<S: Store + 'static>(
         theme: ThemeName::Light,
         ..Start::default()
     };
-    let mut app: App<NarratedWorld<KeyValue>> = App::showing(placeholder, files, None, None, start)?;
+    let mut app: App<NarratedWorld> = App::showing(placeholder, files, None, None, start)?;
 
     let cx = &mut app.workspace;
     let ResolvedOpenRequest {

@@ -7,7 +7,6 @@ use std::time::Duration;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::teaching::possible::State;
 use raft_play_files::teaching::quiz::Plan;
-use raft_server::machine::Inspect;
 
 use super::activity_handlers::refresh;
 use super::keys::PendingKeys;
@@ -33,7 +32,7 @@ use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{SimulatedFiles, Store};
 use crate::workspace::Workspace;
 
-impl<M: Inspect + Default> App<NarratedWorld<M>> {
+impl App<NarratedWorld> {
     /// Creates an application that shows `opening`. The notes of `start` are appended to its notes.
     ///
     /// `history` stores the automatic saves. If `data_dir` is given, it holds the servers' files.
@@ -225,11 +224,11 @@ impl<W: Playable> App<W> {
 type FirstCluster<W> = (Box<dyn ScreenFiles<W>>, ResolvedOpenRequest<W>);
 
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
-fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
+fn open_first_cluster<S: Store + 'static>(
     opening: Opening,
     mut files: SimulatedFiles<S>,
     data_dir: Option<ClusterDataFolder>,
-) -> Result<FirstCluster<NarratedWorld<M>>, OpenError> {
+) -> Result<FirstCluster<NarratedWorld>, OpenError> {
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| files.store.seed());
@@ -246,7 +245,7 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
         opening => opening,
     };
 
-    let mut files: Box<dyn ScreenFiles<NarratedWorld<M>>> = Box::new(files);
+    let mut files: Box<dyn ScreenFiles<NarratedWorld>> = Box::new(files);
     let mut resolved = files.open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{
-    AppliedStateChange, ClusterView, NodeView, StateComparisonSide, StateMachineFinding, World,
+    AppliedStateChange, ClusterView, NodeView, Simulation, StateComparisonSide, StateMachineFinding,
 };
 
 /// The latest changes and the detected mistake of a user's state machine. Empty for the key-value
@@ -27,7 +27,7 @@ impl StateMachineFacts {
     }
 
     /// Collects the facts from a world. `cluster` must be the world's current view.
-    pub(super) fn from_world<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
+    pub(super) fn from_world(world: &mut Simulation, cluster: &ClusterView) -> Self {
         let mut facts = Self::empty();
         if !world.machine_vtable().is_custom_machine() {
             return facts;

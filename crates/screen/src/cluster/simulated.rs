@@ -15,7 +15,7 @@ use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Spacetime, TimedCommand, TraceEvent, World, WorldError, WorldOptions,
+    Simulation, Spacetime, TimedCommand, TraceEvent, WorldError, WorldOptions,
 };
 
 use super::harm;
@@ -42,8 +42,8 @@ pub struct LostMessage {
 const LOST_MESSAGES_MAX: usize = 100;
 
 /// A simulated cluster with its story.
-pub struct NarratedWorld<M> {
-    world: World<M>,
+pub struct NarratedWorld {
+    world: Simulation,
     /// Why the client history is not recorded, or `None` if it is.
     client_history_error: Option<String>,
     narrator: Narrator,
@@ -68,23 +68,23 @@ pub struct NarratedWorld<M> {
     /// See [`Playable::replace_past`].
     past: Option<Past>,
     labels: Option<LogTableLabels>,
-    folder: DataFolderState<M>,
+    folder: DataFolderState,
 }
 
 /// The state of the data folder. Time travel replays the past without it, so that a jump writes the
 /// files at most once. The session decides when they follow again.
-enum DataFolderState<M> {
+enum DataFolderState {
     /// The cluster has no files.
     None,
     /// The folder follows the shown cluster.
     Follows,
     /// The folder belongs to this paused cluster, which keeps the files open and locked.
-    HeldBy(Box<World<M>>),
+    HeldBy(Box<Simulation>),
 }
 
-impl<M: Inspect + Default> DataFolderState<M> {
+impl DataFolderState {
     /// Syncs the world's files, and keeps the world only to hold them open.
-    fn held_by(mut world: World<M>) -> Self {
+    fn held_by(mut world: Simulation) -> Self {
         world.sync_mirrors();
         world.run_on(HostKind::Inline);
         Self::HeldBy(Box::new(world))
@@ -101,9 +101,9 @@ pub struct NarratedCheckpoint {
     lost: Vec<LostMessage>,
 }
 
-impl<M: Inspect + Default> NarratedWorld<M> {
+impl NarratedWorld {
     /// Combines a cluster with the narrator that has followed it so far.
-    pub fn new(mut world: World<M>, narrator: Narrator) -> Self {
+    pub fn new(mut world: Simulation, narrator: Narrator) -> Self {
         let client_history_error = world.keep_calls().err().map(|error| error.to_string());
         Self {
             client_history_error,
@@ -147,7 +147,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Writes the cluster to an empty data folder.
     pub(crate) fn move_to_data_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
         // A copy of the world creates the files, and this world then takes them over.
-        let holder = World::restore_with_vtable(
+        let holder = Simulation::restore(
             self.machine_vtable(),
             self.world.image()?,
             HostKind::Inline,
@@ -159,7 +159,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Returns a world without files, whose state a checkpoint can replace.
-    fn create_blank_world(&self, host: HostKind) -> Result<World<M>, String> {
+    fn create_blank_world(&self, host: HostKind) -> Result<Simulation, String> {
         let options = WorldOptions {
             nodes: 1,
             seed: 0,
@@ -167,8 +167,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             host,
             data_dir: None,
         };
-        World::begin_with_vtable(self.machine_vtable(), options, BTreeMap::new())
-            .map_err(|error| error.to_string())
+        Simulation::begin(self.machine_vtable(), options, BTreeMap::new()).map_err(|error| error.to_string())
     }
 
     /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
@@ -187,13 +186,8 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
         let cluster = self.world.snapshot();
-        let diagram = Spacetime::with_vtable_and_names::<M>(
-            &cluster,
-            from,
-            to,
-            self.machine_vtable(),
-            self.server_names(),
-        );
+        let diagram =
+            Spacetime::with_vtable_and_names(&cluster, from, to, self.machine_vtable(), self.server_names());
         self.diagram = Some(Box::new(diagram));
         self
     }
@@ -213,13 +207,14 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Tells the story of a new cluster from its beginning.
-    pub fn from_the_start(world: World<M>) -> Self {
-        Self::new(world, Narrator::new(M::describe))
+    pub fn from_the_start(world: Simulation) -> Self {
+        let narrator = Narrator::new(world.machine_vtable().describe);
+        Self::new(world, narrator)
     }
 
     /// Tells the story of a running cluster from now on.
-    pub fn from_here(mut world: World<M>) -> Self {
-        let narrator = Narrator::from_here::<M>(&world.snapshot());
+    pub fn from_here(mut world: Simulation) -> Self {
+        let narrator = Narrator::for_running_cluster(world.machine_vtable().describe, &world.snapshot());
         world.record_violations_of_restored_state();
         Self::new(world, narrator)
     }
@@ -271,12 +266,10 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Returns the cluster, for example to save it.
-    pub fn world_mut(&mut self) -> &mut World<M> {
+    pub fn world_mut(&mut self) -> &mut Simulation {
         &mut self.world
     }
-}
 
-impl<M: Inspect + Default> NarratedWorld<M> {
     /// Converts new trace records into lines of the story. Leaves out heartbeats.
     fn narrate_new_records(&mut self) {
         self.narrate_new_records_as(false);
@@ -300,9 +293,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         self.line_count += lines.len() as u64;
         self.lines.extend(lines);
     }
-}
 
-impl<M> NarratedWorld<M> {
     /// Keeps the most recently lost messages.
     fn record_lost_messages(&mut self, records: &[Record]) {
         // A message that is sent without a delivery time is lost at once, and never in flight.
@@ -332,7 +323,7 @@ impl<M> NarratedWorld<M> {
     }
 }
 
-impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
+impl Rewind for NarratedWorld {
     type Checkpoint = NarratedCheckpoint;
 
     fn now(&self) -> VirtualTime {
@@ -451,7 +442,7 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 }
 
-impl<M: Inspect + Default> Playable for NarratedWorld<M> {
+impl Playable for NarratedWorld {
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
         self.world.command(command)
     }
@@ -605,13 +596,13 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         // A state without records, such as that of a share code, has no trace.
         let has_trace = self.world.happened() > 0;
         // The snapshots of a user's state machine can have other bytes each time.
-        let is_comparable = has_trace && M::machine_name().is_none();
+        let is_comparable = has_trace && !self.world.machine_vtable().is_custom_machine();
         if !is_comparable || self.world.trace_hash() != other.world.trace_hash() {
             return false;
         }
 
         // Loading checks the whole state, so it can find a violation that the run itself has missed, and stop.
-        let image_without_violations = |world: &mut World<M>| {
+        let image_without_violations = |world: &mut Simulation| {
             let mut image = world.image().ok()?;
             image.violations.clear();
             image.is_halted = false;
@@ -640,7 +631,7 @@ mod tests {
 
     use super::*;
 
-    fn three_node_world() -> World<KeyValue> {
+    fn three_node_world() -> Simulation {
         let options = WorldOptions {
             nodes: 3,
             seed: 5,
@@ -648,7 +639,9 @@ mod tests {
             host: HostKind::Inline,
             data_dir: None,
         };
-        World::new(options).expect("three nodes")
+        World::<KeyValue>::new(options)
+            .map(Simulation::from)
+            .expect("three nodes")
     }
 
     fn at_millis(millis: u64) -> VirtualTime {

@@ -417,14 +417,15 @@ mod tests {
     }
 
     /// Returns a run of three servers in which S1 crashes at 500 ms.
-    fn session_with_crash() -> RewindableCluster<NarratedWorld<KeyValue>> {
-        let world = World::new(WorldOptions {
+    fn session_with_crash() -> RewindableCluster<NarratedWorld> {
+        let world = World::<KeyValue>::new(WorldOptions {
             nodes: 3,
             seed: 1,
             settings: Settings::default(),
             host: HostKind::Inline,
             data_dir: None,
-        });
+        })
+        .map(Simulation::from);
         let crash = TimedCommand {
             at: time_from_millis(500),
             after: 0,

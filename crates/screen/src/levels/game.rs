@@ -13,11 +13,10 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::RunSegment;
 use raft_play_files::teaching::course::Chapter;
 use raft_play_files::teaching::course::level::{CourseLevel, RaftGuarantee, TurnEndTrigger};
-use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    BarEnd, Checkpoint, ClientBar, ClientsView, ClusterView, Command, HostKind, Record, Settings, World,
-    WorldImage,
+    BarEnd, Checkpoint, ClientBar, ClientsView, ClusterView, Command, HostKind, MachineVtable, Record,
+    Settings, Simulation, WorldImage,
 };
 
 use super::harm::{self, BrokenGuarantee};
@@ -80,7 +79,7 @@ pub(crate) struct LevelTurn {
 
 pub(super) struct LevelSimulation<'s> {
     setup: &'s LevelSetup,
-    world: World<KeyValue>,
+    world: Simulation,
     /// The highest value of `x` in any log at the start.
     highest_initial_value: u64,
     /// The trace of the current turn.
@@ -249,8 +248,13 @@ impl<'s> LevelSimulation<'s> {
     /// Creates the level's cluster, and plays the turn before the first move. In that turn, leaders
     /// find their followers.
     pub(crate) fn start(setup: &'s LevelSetup) -> (Self, LevelTurn) {
-        let mut world = World::restore(setup.initial_world.clone(), HostKind::Inline, None)
-            .expect("a test plays all levels");
+        let mut world = Simulation::restore(
+            MachineVtable::key_value(),
+            setup.initial_world.clone(),
+            HostKind::Inline,
+            None,
+        )
+        .expect("a test plays all levels");
         world.keep_calls().expect("no level has a workload");
 
         let highest_initial_value = highest_x_value_in_logs(&world.snapshot());
@@ -278,9 +282,8 @@ impl<'s> LevelSimulation<'s> {
         let turn_end = self.time_from_now(self.setup.turn_ms);
         let guarantee = self.setup.level.promise;
         let initial_leader_count = self.world.leaders().count();
-        let is_harmed = |world: &mut World<KeyValue>| {
-            has_last_event_broken_guarantee(guarantee, initial_leader_count, world)
-        };
+        let is_harmed =
+            |world: &mut Simulation| has_last_event_broken_guarantee(guarantee, initial_leader_count, world);
 
         // Run up to the level's pause, and keep a checkpoint of that moment.
         let mut pause = None;
@@ -359,7 +362,7 @@ impl<'s> LevelSimulation<'s> {
     fn run_until(
         &mut self,
         deadline: VirtualTime,
-        mut should_stop: impl FnMut(&mut World<KeyValue>) -> bool,
+        mut should_stop: impl FnMut(&mut Simulation) -> bool,
     ) -> bool {
         let stop_reason =
             CommandPlayer::through_time(deadline).play_while(&mut self.world, |world, _| !should_stop(world));
@@ -463,7 +466,7 @@ fn next_or_retried_session_write(server: NodeId, requests: &[ClientBar]) -> Comm
     }
 }
 
-fn all_client_requests(world: &World<KeyValue>) -> Vec<ClientBar> {
+fn all_client_requests(world: &Simulation) -> Vec<ClientBar> {
     // Each move sends up to one request, and a level can start with one.
     ClientsView::latest(world, MOVES_MAX + 1)
 }
@@ -473,7 +476,7 @@ fn all_client_requests(world: &World<KeyValue>) -> Vec<ClientBar> {
 fn has_last_event_broken_guarantee(
     guarantee: RaftGuarantee,
     initial_leader_count: usize,
-    world: &mut World<KeyValue>,
+    world: &mut Simulation,
 ) -> bool {
     // The simulator's checks halt time at each harm that a later event could hide. The exception is
     // an incomplete leader that is the second of its term, so each new leader is examined here.
@@ -489,7 +492,7 @@ fn has_last_event_broken_guarantee(
 }
 
 /// True if the cluster alone shows that the guarantee is broken, without the events that led there.
-fn is_harm_visible(guarantee: RaftGuarantee, world: &mut World<KeyValue>) -> bool {
+fn is_harm_visible(guarantee: RaftGuarantee, world: &mut Simulation) -> bool {
     let cluster = world.snapshot();
     let requests = all_client_requests(world);
     let empty_journal = LevelEventJournal::default();
@@ -497,7 +500,7 @@ fn is_harm_visible(guarantee: RaftGuarantee, world: &mut World<KeyValue>) -> boo
 }
 
 /// Returns a number that grows each time the trigger's event happens.
-fn pause_trigger_counter(trigger: TurnEndTrigger, world: &mut World<KeyValue>) -> u64 {
+fn pause_trigger_counter(trigger: TurnEndTrigger, world: &mut Simulation) -> u64 {
     let cluster = world.snapshot();
     if trigger == TurnEndTrigger::Win {
         // The sum grows even if the winner displaces a leader, because the winner's term is higher.

@@ -9,8 +9,7 @@ use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save;
 use raft_play_files::save::Save;
 use raft_play_files::save::share::Begun;
-use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::playground::{HostKind, MachineVtable, Program, Settings, World, WorldOptions};
+use raft_simulator::playground::{HostKind, MachineVtable, Program, Settings, Simulation, WorldOptions};
 
 use super::error::FileError;
 use super::files::OpenedCluster;
@@ -62,7 +61,7 @@ impl<S> SimulatedFiles<S> {
 }
 
 /// Creates a key-value cluster at `start`, for use without a screen.
-pub fn cluster_at(start: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
+pub fn cluster_at(start: &Begun) -> Result<NarratedWorld, OpenError> {
     let opened = create_cluster_at_start(
         MachineVtable::key_value(),
         start,
@@ -89,12 +88,12 @@ pub(super) fn format_start_arguments(start: &Begun) -> String {
 }
 
 /// Creates the cluster at `start`. The user's `programs` run as servers, but only in a new cluster.
-pub(crate) fn create_cluster_at_start<M: Inspect + Default>(
+pub(crate) fn create_cluster_at_start(
     vtable: &'static MachineVtable,
     start: &Begun,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
     host: HostKind,
-) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+) -> Result<OpenedCluster<NarratedWorld>, FileError> {
     match start {
         Begun::Fresh { nodes, seed } => {
             let options = WorldOptions {
@@ -104,7 +103,7 @@ pub(crate) fn create_cluster_at_start<M: Inspect + Default>(
                 host,
                 data_dir: None,
             };
-            let world = World::begin_with_vtable(vtable, options, programs)?;
+            let world = Simulation::begin(vtable, options, programs)?;
             Ok(OpenedCluster::from_world(NarratedWorld::from_the_start(world)))
         }
         Begun::Shipped(name) => {
@@ -118,12 +117,12 @@ pub(crate) fn create_cluster_at_start<M: Inspect + Default>(
 }
 
 /// Creates a cluster that continues a save.
-pub(super) fn restore_cluster<M: Inspect + Default>(
+pub(super) fn restore_cluster(
     vtable: &'static MachineVtable,
     save: Save,
     host: HostKind,
-) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
-    let world = World::restore_with_vtable(vtable, save.image, host, None)?;
+) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+    let world = Simulation::restore(vtable, save.image, host, None)?;
     Ok(OpenedCluster {
         world: NarratedWorld::from_here(world).followed_by(save.then),
         title: save.title,

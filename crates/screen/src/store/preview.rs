@@ -2,19 +2,18 @@
 
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save::SavedRun;
-use raft_server::machine::Inspect;
 use raft_simulator::explain::phrases::format_count;
-use raft_simulator::playground::{ClusterView, HostKind, ServerNames, World};
+use raft_simulator::playground::{ClusterView, HostKind, MachineVtable, ServerNames, Simulation};
 
 /// Describes a save with a line of facts, followed by its first note. The facts are e.g.
 /// `5 nodes · term 3 · S1 leads · at 1.500 s · 2 notes`.
-pub(super) fn format_preview<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
+pub(super) fn format_preview(vtable: &'static MachineVtable, run: SavedRun) -> Vec<String> {
     let names = run
         .labels()
         .map(LogTableLabels::display_names)
         .unwrap_or_default();
     let save = run.save;
-    let cluster = match World::<M>::restore(save.image, HostKind::Inline, None) {
+    let cluster = match Simulation::restore(vtable, save.image, HostKind::Inline, None) {
         Ok(mut world) => world.snapshot(),
         Err(error) => return vec![error.to_string()],
     };

@@ -14,7 +14,6 @@ use std::sync::Arc;
 use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource, TRACE_VERSION};
 
 pub use self::homework::Homework;
@@ -70,11 +69,11 @@ impl<S: Store> SimulatedFiles<S> {
 
     /// Creates the cluster at `start`, without making it the current one. A new cluster runs the user's
     /// programs, if there are any.
-    fn create_cluster<M: Inspect + Default>(
+    fn create_cluster(
         &self,
         start: &Begun,
         host: HostKind,
-    ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    ) -> Result<OpenedCluster<NarratedWorld>, FileError> {
         let programs = match (start, &self.programs) {
             (Begun::Fresh { nodes, .. }, Some(programs)) => {
                 programs.start(*nodes).map_err(FileError::Invalid)?

@@ -18,7 +18,6 @@ use raft_play_screen::state::course::Panel;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::begin::ClusterDataFolder;
 use raft_play_screen::store::simulated::SimulatedFiles;
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -29,7 +28,7 @@ pub(crate) const FRAME: Duration = Duration::from_millis(50);
 
 /// Sends keys and commands to the app, and reads its screen. Most methods can be chained.
 pub(crate) struct Learner {
-    pub(crate) app: App<NarratedWorld<KeyValue>>,
+    pub(crate) app: App<NarratedWorld>,
 }
 
 impl Learner {

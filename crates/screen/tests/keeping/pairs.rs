@@ -9,9 +9,8 @@ use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
-use raft_server::machine::KeyValue;
 
-pub(crate) type Screen = App<NarratedWorld<KeyValue>>;
+pub(crate) type Screen = App<NarratedWorld>;
 
 /// A platform on which the program runs. Its default value has an empty storage.
 pub(crate) trait Host: Default {

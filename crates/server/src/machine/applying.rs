@@ -34,7 +34,7 @@ pub fn apply_command<M: StateMachine>(
 
 /// Applies an entry that advances the cluster time, if the state machine uses the time.
 pub fn advance_time<M: StateMachine>(machine: &mut M, index: LogIndex, time: ClusterTime) {
-    if M::uses_cluster_time() {
+    if machine.uses_cluster_time() {
         #[cfg(feature = "simulation")]
         if is_monitored() {
             return run_monitored(index, None, || machine.advance_cluster_time(index, time));

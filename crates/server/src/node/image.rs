@@ -47,7 +47,7 @@ pub struct NodeImage {
 }
 
 /// Exports the memory of a node, with the messages that it still holds. Returns `None` if its disk has failed.
-pub fn export_node<M: StateMachine + Default, D: Disk>(node: &Node<M, Wal<D>>) -> Option<NodeImage> {
+pub fn export_node<M: StateMachine, D: Disk>(node: &Node<M, Wal<D>>) -> Option<NodeImage> {
     node.export()
 }
 
@@ -56,12 +56,13 @@ pub fn export_node<M: StateMachine + Default, D: Disk>(node: &Node<M, Wal<D>>) -
 /// # Errors
 ///
 /// Returns an error if the parts do not match each other or the disk.
-pub fn restore_node<M: StateMachine + Default, D: Disk>(
+pub fn restore_node<M: StateMachine, D: Disk>(
     settings: NodeSettings,
     disk: D,
+    empty_machine: M,
     image: NodeImage,
 ) -> Result<Node<M, Wal<D>>, StartError> {
-    Node::import(settings, disk, image)
+    Node::import(settings, disk, empty_machine, image)
 }
 
 /// Continues a sync that was running when the state was saved.
@@ -69,7 +70,7 @@ pub fn restore_sync<M, S: Store>(node: &Node<M, S>, sequence: WriteSequence, syn
     restore_pending_write(&node.driver, sequence, sync)
 }
 
-impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
+impl<M: StateMachine, D: Disk> Node<M, Wal<D>> {
     fn export(&self) -> Option<NodeImage> {
         let held = self
             .held_messages
@@ -117,7 +118,12 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             .collect()
     }
 
-    fn import(settings: NodeSettings, disk: D, image: NodeImage) -> Result<Self, StartError> {
+    fn import(
+        settings: NodeSettings,
+        disk: D,
+        empty_machine: M,
+        image: NodeImage,
+    ) -> Result<Self, StartError> {
         let NodeImage {
             state,
             wal,
@@ -161,7 +167,8 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         let held = held.collect::<Result<Vec<_>, _>>()?;
         let (driver, _) = restore_driver(wal, id, incarnation, begun, flushed);
 
-        let (machine, snapshot_in_progress) = rebuild_machine(raft.state(), taking, &executed_again)?;
+        let (machine, snapshot_in_progress) =
+            rebuild_machine(empty_machine, raft.state(), taking, &executed_again)?;
         let proposals = import_proposals(proposals, raft.state())?;
         check_each_read_awaits_one_event(&reads, &proposals, raft.state())?;
         let reads_awaiting_apply = reads
@@ -276,12 +283,13 @@ fn local_reads_awaiting_heartbeats(state: &State) -> Vec<ProposalId> {
 
 /// Rebuilds the state machine from the snapshot and the applied part of the log. Also restarts the
 /// snapshot that was being taken at `in_progress_at`, if any.
-fn rebuild_machine<M: StateMachine + Default>(
+fn rebuild_machine<M: StateMachine>(
+    empty_machine: M,
     state: &State,
     in_progress_at: Option<LogIndex>,
     executed_again: &[LogIndex],
 ) -> Result<(Sessions<M>, Option<SnapshotInProgress>), StartError> {
-    let mut machine = Sessions::around(M::default());
+    let mut machine = Sessions::around(empty_machine);
     let snapshot = state.persistent.snapshot.as_ref();
     let first_index = snapshot
         .map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)

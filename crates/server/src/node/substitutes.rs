@@ -41,7 +41,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     fn substitute(&self, command: &mut Bytes) {
         // The algorithm refuses a longer command anyway.
         if command.len() as u64 <= self.settings.raft.limits.command_bytes
-            && let Some(substitute) = M::substitute_for(command)
+            && let Some(substitute) = self.machine.find_substitute(command)
         {
             *command = substitute;
         }

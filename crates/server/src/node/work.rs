@@ -61,11 +61,19 @@ impl<M: StateMachine> StateMachineLocation<M> {
         self.if_here_mut().expect("no other thread has the state machine")
     }
 
+    /// See [`StateMachine::substitute_for`].
+    pub(super) fn find_substitute(&self, command: &[u8]) -> Option<Bytes> {
+        match self {
+            Self::Here(machine) => machine.machine().find_substitute(command),
+            Self::OtherThread(_) => M::substitute_for(command),
+        }
+    }
+
     /// Returns the latest cluster time, or `None` if nothing needs that time to advance.
     pub(super) fn cluster_time_if_needed(&self) -> Option<ClusterTime> {
         match self {
             Self::Here(machine) => {
-                let is_needed = M::uses_cluster_time() || !machine.table().is_empty();
+                let is_needed = machine.machine().uses_cluster_time() || !machine.table().is_empty();
                 is_needed.then(|| machine.table().time())
             }
             Self::OtherThread(time) => *time,

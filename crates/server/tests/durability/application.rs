@@ -38,7 +38,7 @@ type RealNode = Node<KeyValue, Wal<RealDisk>>;
 fn clone_node(node: &RealNode, settings: NodeSettings, disk: RealDisk, sync: <Wal<RealDisk> as Store>::Sync) {
     let image = export_node(node).unwrap();
     drop(restore_sync(node, WRITE, sync));
-    drop(restore_node::<KeyValue, _>(settings, disk, image));
+    drop(restore_node(settings, disk, KeyValue::default(), image));
 }
 
 fn main() {}

@@ -155,11 +155,17 @@ impl Narrator {
     /// Its lines are the same as if it had seen all earlier records, with one exception: it can
     /// repeat that a link delivers nothing.
     pub fn from_here<M: Inspect>(cluster: &ClusterView) -> Self {
+        Self::for_running_cluster(M::describe, cluster)
+    }
+
+    /// Like [`from_here`](Self::from_here), with the function that describes a command.
+    #[doc(hidden)]
+    pub fn for_running_cluster(describe: fn(&[u8]) -> String, cluster: &ClusterView) -> Self {
         Self {
             memory: NarratorMemory::from_cluster(cluster),
             causes: CauseTracker::from_cluster(cluster),
             vanishing: VanishingEntries::from_cluster(cluster),
-            ..Self::new(M::describe)
+            ..Self::new(describe)
         }
     }
 

@@ -19,7 +19,7 @@ use super::recovery::Demand;
 use super::twin::RepeatMethod;
 use super::watchdog::ApplyHangWatchdog;
 use crate::check::Property;
-use crate::playground::{HostKind, ProgramSource, StepRule, TimedCommand, World, WrongStep};
+use crate::playground::{HostKind, MachineVtable, ProgramSource, StepRule, TimedCommand, World, WrongStep};
 
 // Each purpose has its own independent random numbers (see `Random::new`).
 const PROFILE_PURPOSE: u64 = 1;
@@ -287,7 +287,7 @@ fn find_refused_workload_command<M: Workload>(seed: u64) -> Option<Failure> {
     let mut lines = (0..SAMPLE_COUNT).map(|_| M::command(&mut random));
     lines.find_map(|line| {
         // Only a refused command has a substitute, which is applied in its place.
-        let refusal = M::substitute_for(&World::<M>::encode_command(&line))?;
+        let refusal = M::substitute_for(&MachineVtable::of::<M>().encode_command(&line))?;
         let reason = match M::parse_command(&line) {
             Ok(_) => M::describe(&refusal),
             Err(error) => error.to_string(),

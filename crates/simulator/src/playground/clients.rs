@@ -9,13 +9,14 @@ use std::collections::BTreeMap;
 use linearizability::{Limits, Verdict, judge, tell_briefly};
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
-use raft_server::machine::{Inspect, plain, readable, without_field_names};
+use raft_server::machine::readable;
 use raft_server::node::ClientAnswer;
 
 use super::history::build_operation_history;
 use super::label::describe_answer_to_label;
-use super::world::{AnswerVerdict, Asked, Call, Calls, RequestOutcome, World};
+use super::world::{AnswerVerdict, Asked, Call, Calls, RequestOutcome, Simulation};
 use crate::check::Property;
+use crate::playground::machine_vtable::MachineVtable;
 
 /// Maximum number of requests that are shown, the latest first.
 const SHOWN_REQUESTS: usize = 256;
@@ -26,6 +27,8 @@ pub(super) const SEARCH_LIMITS: Limits = Limits {
     bytes: 16 << 20,
     steps: 200_000,
 };
+
+type ToClientBar = fn(&MachineVtable, &Call) -> ClientBar;
 
 /// All clients of a world, with their requests and results.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -112,11 +115,11 @@ pub enum BarEnd {
 }
 
 impl BarEnd {
-    fn from_call<M: Inspect>(call: &Call) -> Self {
+    fn from_call(vtable: &MachineVtable, call: &Call) -> Self {
         match (call.received(), call.ended()) {
             (RequestOutcome::Answer { at, answer }, _) => Self::Answered {
                 at,
-                answer: plain(&M::describe_answer(answer)),
+                answer: vtable.answer_text(answer),
             },
             (RequestOutcome::NoEffect, Some(at)) => Self::Refused(at),
             (RequestOutcome::Nothing, Some(at)) => Self::Unknown(at),
@@ -143,19 +146,23 @@ impl ClientsView {
     }
 
     /// Returns up to `count` of the latest requests, oldest first. It checks nothing, so it is cheap.
-    pub fn latest<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
+    pub fn latest(world: &Simulation, count: usize) -> Vec<ClientBar> {
         let latest = world.calls().map(|calls| calls.latest(count));
-        latest.into_iter().flatten().map(to_client_bar::<M>).collect()
+        latest
+            .into_iter()
+            .flatten()
+            .map(|call| to_client_bar(world.machine_vtable(), call))
+            .collect()
     }
 
     /// Returns the view of a world's clients. It is empty unless the world
-    /// [records their requests](World::keep_calls).
-    pub fn of<M: Inspect + Default>(world: &World<M>) -> Self {
-        Self::from_world(world, to_client_bar::<M>)
+    /// [records their requests](Simulation::keep_calls).
+    pub fn of(world: &Simulation) -> Self {
+        Self::from_world(world, to_client_bar)
     }
 
     /// Like [`of`](Self::of), with `to_bar` to convert each request.
-    fn from_world<M: Inspect + Default>(world: &World<M>, to_bar: fn(&Call) -> ClientBar) -> Self {
+    fn from_world(world: &Simulation, to_bar: ToClientBar) -> Self {
         let Some(calls) = world.calls() else {
             return Self::unkept("what clients see is not kept");
         };
@@ -167,14 +174,14 @@ impl ClientsView {
             lanes: group_into_lanes(calls, world, to_bar),
             calls: calls.calls.len(),
             unknown: calls.calls.iter().filter(has_unknown_outcome).count(),
-            verdict: check_linearizability::<M>(calls),
+            verdict: check_linearizability(world.machine_vtable(), calls),
             witness: violation.map(|violation| violation.detail.clone()),
         }
     }
 }
 
-fn to_bar_for_display<M: Inspect>(call: &Call) -> ClientBar {
-    let mut bar = to_client_bar::<M>(call);
+fn to_bar_for_display(vtable: &MachineVtable, call: &Call) -> ClientBar {
+    let mut bar = to_client_bar(vtable, call);
     if let Asked::Command(command) = &call.asked
         && let RequestOutcome::Answer { at, answer } = call.received()
         && let Some(answer) = describe_answer_to_label(command, answer)
@@ -184,7 +191,7 @@ fn to_bar_for_display<M: Inspect>(call: &Call) -> ClientBar {
     bar
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Like [`ClientsView::latest`], but a request that was repeated after an answer has the outcome of
     /// its latest attempt. That is the attempt which the picture shows.
     #[doc(hidden)]
@@ -193,19 +200,19 @@ impl<M: Inspect + Default> World<M> {
         latest
             .into_iter()
             .flatten()
-            .map(to_bar_of_latest_attempt::<M>)
+            .map(|call| to_bar_of_latest_attempt(self.machine_vtable(), call))
             .collect()
     }
 
     /// Like [`ClientsView::of`], but a label such as `hello` shows no error.
     #[doc(hidden)]
     pub fn view_clients_for_display(&self) -> ClientsView {
-        ClientsView::from_world(self, to_bar_for_display::<M>)
+        ClientsView::from_world(self, to_bar_for_display)
     }
 }
 
-fn to_bar_of_latest_attempt<M: Inspect>(call: &Call) -> ClientBar {
-    let mut bar = to_bar_for_display::<M>(call);
+fn to_bar_of_latest_attempt(vtable: &MachineVtable, call: &Call) -> ClientBar {
+    let mut bar = to_bar_for_display(vtable, call);
     let (BarEnd::Answered { at: answered_at, .. }, [_, .., (retried_at, _)]) = (&bar.end, &call.tries[..])
     else {
         return bar;
@@ -221,7 +228,7 @@ fn to_bar_of_latest_attempt<M: Inspect>(call: &Call) -> ClientBar {
         // The two answers differ only if a rule is broken.
         (Some((_, ClientAnswer::Done { answer, .. })), _) => BarEnd::Answered {
             at: *answered_at,
-            answer: plain(&M::describe_answer(answer)),
+            answer: vtable.answer_text(answer),
         },
         // A late answer to an earlier attempt also ends the wait of the retry.
         _ if retried_at < answered_at => return bar,
@@ -232,14 +239,13 @@ fn to_bar_of_latest_attempt<M: Inspect>(call: &Call) -> ClientBar {
     bar
 }
 
-fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {
+fn check_linearizability(vtable: &MachineVtable, calls: &Calls) -> ClientsVerdict {
     if calls.calls.is_empty() {
         return ClientsVerdict::Nothing;
     }
     // The search knows only the key-value store, which has no name.
-    let is_named_machine = M::machine_name().is_some();
     let operation_count = calls.calls.len() + calls.earlier.len();
-    if is_named_machine || operation_count > SEARCHED_OPERATIONS {
+    if vtable.is_custom_machine() || operation_count > SEARCHED_OPERATIONS {
         return ClientsVerdict::Undecided;
     }
 
@@ -255,15 +261,11 @@ fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {
 }
 
 /// Groups the latest requests by client. A request without a session goes to the first idle client.
-fn group_into_lanes<M: Inspect + Default>(
-    calls: &Calls,
-    world: &World<M>,
-    to_bar: fn(&Call) -> ClientBar,
-) -> Vec<ClientLane> {
+fn group_into_lanes(calls: &Calls, world: &Simulation, to_bar: ToClientBar) -> Vec<ClientLane> {
     let mut in_sessions: BTreeMap<SessionId, Vec<ClientBar>> = BTreeMap::new();
     let mut without_session: Vec<Vec<ClientBar>> = Vec::new();
     for call in calls.calls.iter().rev().take(SHOWN_REQUESTS).rev() {
-        let bar = to_bar(call);
+        let bar = to_bar(world.machine_vtable(), call);
         if let Some((session, _)) = call.place {
             in_sessions.entry(session).or_default().push(bar);
         } else {
@@ -299,11 +301,10 @@ fn first_idle_lane(lanes: &[Vec<ClientBar>], at: VirtualTime) -> Option<usize> {
     lanes.iter().position(is_idle)
 }
 
-fn to_client_bar<M: Inspect>(call: &Call) -> ClientBar {
+fn to_client_bar(vtable: &MachineVtable, call: &Call) -> ClientBar {
     let words = match &call.asked {
         // The Story names a command in the same way.
-        Asked::Command(command) if M::machine_name().is_some() => without_field_names(M::describe(command)),
-        Asked::Command(command) => M::describe(command),
+        Asked::Command(command) => vtable.abbreviated((vtable.describe)(command)),
         Asked::Query(query) => {
             let text = readable(query);
             let key = text.strip_prefix("get ").unwrap_or(&text);
@@ -317,7 +318,7 @@ fn to_client_bar<M: Inspect>(call: &Call) -> ClientBar {
         is_repeated: call.is_repeated,
         called: call.called,
         tries: call.tries.clone(),
-        end: BarEnd::from_call::<M>(call),
+        end: BarEnd::from_call(vtable, call),
         verdict: call.verdict,
     }
 }

@@ -186,7 +186,7 @@ impl DataDir {
         let cluster_file = ClusterFile {
             version: VERSION,
             identity: self.identity.0,
-            machine: self.machine_vtable.name.map(str::to_owned),
+            machine: self.machine_vtable.name().map(str::to_owned),
             nodes: cluster.nodes,
             founders: (cluster.founders != cluster.nodes).then_some(cluster.founders),
             is_founding: cluster.is_founding,
@@ -474,14 +474,26 @@ fn parse_cluster_file(vtable: &MachineVtable, path: &Path, text: &str) -> Result
 
 #[cfg(test)]
 mod tests {
-    use raft_server::machine::KeyValue;
+    use raft_server::machine::{KeyValue, Machine, Typed};
 
     use super::*;
-    use crate::playground::{HostKind, Settings, World, WorldOptions};
+    use crate::playground::{HostKind, Settings, Simulation, World, WorldOptions};
+
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+    struct Counter(u64);
+
+    impl Machine for Counter {
+        type Command = u64;
+        type Answer = ();
+
+        fn apply(&mut self, amount: u64) {
+            self.0 += amount;
+        }
+    }
 
     #[test]
     fn only_a_world_with_a_named_machine_writes_the_name() {
-        let counter = MachineVtable::named("counter");
+        let counter = MachineVtable::for_machine::<Typed<Counter>>(String::new(), |_| String::new());
         let parent = tempfile::tempdir().unwrap();
         let folder = |name: &str| parent.path().join(name);
         let note = |name: &str| fs::read_to_string(folder(name).join(CLUSTER_FILE)).unwrap();
@@ -496,18 +508,16 @@ mod tests {
         World::<KeyValue>::new(options("plain")).unwrap();
         assert!(!note("plain").contains("machine"));
 
-        let mut world =
-            World::<KeyValue>::begin_with_vtable(counter, options("begun"), BTreeMap::new()).unwrap();
+        let mut world = Simulation::begin(counter, options("begun"), BTreeMap::new()).unwrap();
         let checkpoint = world.checkpoint().unwrap();
         world.return_to(&checkpoint).unwrap();
         assert_eq!(world.machine_vtable(), counter);
 
         world.mirror_to_temporary(folder("mirrored")).unwrap();
         let image = world.image().unwrap();
-        World::<KeyValue>::restore_with_vtable(counter, image, HostKind::Inline, Some(folder("restored")))
-            .unwrap();
+        Simulation::restore(counter, image, HostKind::Inline, Some(folder("restored"))).unwrap();
         for name in ["begun", "mirrored", "restored"] {
-            assert!(note(name).ends_with(r#",machine:Some("counter"),nodes:1)"#));
+            assert!(note(name).ends_with(r#",machine:Some("Counter"),nodes:1)"#));
             assert_eq!(stored_nodes_of(counter, &folder(name)).unwrap(), Some(1));
             assert!(stored_nodes(&folder(name)).is_err());
         }

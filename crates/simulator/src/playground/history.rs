@@ -4,16 +4,17 @@ use std::collections::BTreeSet;
 
 use linearizability::{Action, Answer, History, Moment, Operation, Outcome};
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::{Inspect, KeyValue, KeyValueCommand};
+use raft_server::machine::{KeyValue, KeyValueCommand};
 
-use super::world::{AnswerVerdict, Asked, Call, Calls, RequestOutcome, World};
+use super::World;
+use super::world::{AnswerVerdict, Asked, Call, Calls, RequestOutcome, Simulation};
 
 /// Response of the key-value store for a missing key.
 const NONE: &str = "none";
 /// Client number of an operation until [`assign_clients`] gives it one.
 const UNASSIGNED_CLIENT: u64 = 0;
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns the history of the clients of any world. It has only the operations of the key-value store.
     #[doc(hidden)]
     pub fn key_value_history(&self) -> Option<History> {
@@ -23,7 +24,7 @@ impl<M: Inspect + Default> World<M> {
 
 impl World<KeyValue> {
     /// Returns the history of the clients, or `None` unless the world
-    /// [records it](Self::keep_calls). Times are virtual nanoseconds. Requests without effect, and
+    /// [records it](Simulation::keep_calls). Times are virtual nanoseconds. Requests without effect, and
     /// requests that are not an operation of the store, are left out.
     pub fn history(&self) -> Option<History> {
         self.key_value_history()

@@ -14,7 +14,6 @@ pub(super) use self::hosted::{
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use serde::{Deserialize, Serialize};
 
 use super::program::ProgramServer;
@@ -30,26 +29,26 @@ pub enum HostKind {
 }
 
 /// Runs the nodes of a world.
-pub(super) trait NodeHost<M> {
+pub(super) trait NodeHost {
     /// Adds a node.
-    fn start(&mut self, id: NodeId, hosted: HostedNode<M>);
+    fn start(&mut self, id: NodeId, hosted: HostedNode);
 
     /// Makes a node execute a request, and returns its response.
     fn call(&mut self, id: NodeId, request: HostRequest) -> HostResponse;
 
     /// Removes a node and returns it unchanged.
-    fn remove(&mut self, id: NodeId) -> HostedNode<M>;
+    fn remove(&mut self, id: NodeId) -> HostedNode;
 }
 
 /// All servers of a world: our nodes on their host, and the programs of the user beside them.
-pub(super) struct ServerHosts<M> {
-    nodes: Box<dyn NodeHost<M>>,
+pub(super) struct ServerHosts {
+    nodes: Box<dyn NodeHost>,
     /// Programs run in processes of their own, so the world calls them itself. They stay here while
     /// their server is stopped.
-    pub(super) programs: BTreeMap<NodeId, ProgramServer<M>>,
+    pub(super) programs: BTreeMap<NodeId, ProgramServer>,
 }
 
-impl<M: Inspect + Default> ServerHosts<M> {
+impl ServerHosts {
     pub(super) fn new(kind: HostKind) -> Self {
         Self {
             nodes: kind.build(),
@@ -69,7 +68,7 @@ impl<M: Inspect + Default> ServerHosts<M> {
     }
 
     /// Adds a node.
-    pub(super) fn start(&mut self, id: NodeId, hosted: HostedNode<M>) {
+    pub(super) fn start(&mut self, id: NodeId, hosted: HostedNode) {
         self.nodes.start(id, hosted);
     }
 
@@ -82,7 +81,7 @@ impl<M: Inspect + Default> ServerHosts<M> {
     }
 
     /// Removes a node and returns it unchanged.
-    pub(super) fn remove(&mut self, id: NodeId) -> HostedNode<M> {
+    pub(super) fn remove(&mut self, id: NodeId) -> HostedNode {
         self.nodes.remove(id)
     }
 
@@ -99,7 +98,7 @@ impl<M: Inspect + Default> ServerHosts<M> {
 }
 
 impl HostKind {
-    pub(super) fn build<M: Inspect + Default>(self) -> Box<dyn NodeHost<M>> {
+    pub(super) fn build(self) -> Box<dyn NodeHost> {
         match self {
             Self::Inline => Box::new(inline::InlineHost::default()),
             Self::Threads => Box::new(threads::ThreadHost::default()),

@@ -279,14 +279,14 @@ impl Spacetime {
 
     /// Like [`Spacetime::new`], for the state machine `vtable`, and with the names of the servers.
     #[doc(hidden)]
-    pub fn with_vtable_and_names<M: Inspect>(
+    pub fn with_vtable_and_names(
         cluster: &ClusterView,
         from: VirtualTime,
         to: VirtualTime,
         vtable: &'static MachineVtable,
         names: ServerNames,
     ) -> Self {
-        let narrator = Narrator::from_here::<M>(cluster).with_machine_vtable(vtable);
+        let narrator = Narrator::for_running_cluster(vtable.describe, cluster).with_machine_vtable(vtable);
         Self::with_narrator(narrator.with_server_names(names), cluster, from, to)
     }
 }

@@ -37,6 +37,7 @@ pub use self::image::{
     AskingImage, BacklogImage, COUNT_MAX, ImageError, LinkImage, MessageImage, NodeImage, ProcessImage,
     TimerImage, WorldImage, WriteImage,
 };
+pub(super) use self::start::DamagedServerPolicy;
 pub use self::start::{NODES_MAX, WorldError, WorldOptions};
 pub use self::verdict::AnswerVerdict;
 pub(crate) use self::view::strip_operator_advice;
@@ -51,7 +52,6 @@ use raft_consensus::types::{
     Address, Configuration, JoinToken, LogIndex, NodeId, NodeMap, ProposalId, Term, VirtualTime,
     WriteSequence,
 };
-use raft_server::machine::Inspect;
 use raft_server::node::NodeSettings;
 
 use self::checks::SafetyChecks;
@@ -75,8 +75,8 @@ use super::trace::TraceBuffer;
 use crate::check::Violation;
 use crate::explain::faults::FaultKind;
 
-/// A simulated cluster with its own time, network and disks.
-pub struct World<M> {
+/// A simulated cluster with its own time, network and disks. A [`World`](super::World) creates it.
+pub struct Simulation {
     now: VirtualTime,
     /// Number of events executed at the time `now`.
     carried_out: u32,
@@ -96,11 +96,11 @@ pub struct World<M> {
     joining: BTreeMap<JoinToken, NodeId>,
     nodes: NodeMap<SimulatedServerState>,
     network: SimulatedNetwork,
-    host: ServerHosts<M>,
+    host: ServerHosts,
     /// Kind of the current host.
     host_kind: HostKind,
     checks: SafetyChecks,
-    reference_machine: ReferenceMachine<M>,
+    reference_machine: ReferenceMachine,
     /// History of client requests, if it is recorded.
     calls: Option<Calls>,
     /// Checks each answer to a client. Only the fuzzer turns it on.
@@ -118,7 +118,7 @@ pub struct World<M> {
     data_dir: Option<super::data_dir::DataDir>,
     /// Holds that folder instead of `data_dir`, while its files can't be written.
     unfinished_move: Option<folder_move::FolderMove>,
-    /// The state machine, for data folders and narrators.
+    /// The state machine that the servers run.
     machine_vtable: &'static MachineVtable,
     /// The log of another implementation, if the world plays one.
     replay: Option<RecordingReplay>,
@@ -218,7 +218,7 @@ struct RunningTimer {
     duration: Duration,
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns the virtual time.
     pub fn now(&self) -> VirtualTime {
         self.now
@@ -245,7 +245,6 @@ impl<M: Inspect + Default> World<M> {
 
     /// Executes the next event and moves time to it. Returns false if no event is scheduled, in
     /// manual mode, or if a violation has stopped time.
-    #[inline(never)]
     pub fn step(&mut self) -> bool {
         if self.is_halted || self.is_manual() {
             return false;
@@ -262,7 +261,6 @@ impl<M: Inspect + Default> World<M> {
 
     /// Executes all events up to and including `time`, and moves time there. Stops early at a
     /// violation.
-    #[inline(never)]
     pub fn run_until(&mut self, time: VirtualTime) {
         while self.next_event_at().is_some_and(|at| at <= time) {
             if !self.step() {
@@ -277,7 +275,6 @@ impl<M: Inspect + Default> World<M> {
     /// Executes all events before `time` and the first `events` at `time`, and moves time there.
     /// Stops early at a violation. A replay then repeats the command that was given after
     /// [that number of events](Self::carried_out).
-    #[inline(never)]
     pub fn run_into(&mut self, time: VirtualTime, events: u32) {
         while self.is_due_before(time, events) {
             if !self.step() {
@@ -371,7 +368,6 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Makes the files that mirror the nodes' disks durable. Those of stopped nodes are already.
-    #[inline(never)]
     pub fn sync_mirrors(&mut self) {
         self.repair_mirrors();
 
@@ -389,7 +385,6 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Moves all nodes to another host. The events and their hash stay the same.
-    #[inline(never)]
     pub fn run_on(&mut self, kind: HostKind) {
         if kind == self.host_kind {
             return;
@@ -523,7 +518,7 @@ impl<M: Inspect + Default> World<M> {
         self.trace.request_ids().to_vec()
     }
 
-    /// Like [`World::snapshot`], but may leave out the `contents` of the servers. Listing those takes time
+    /// Like [`Self::snapshot`], but may leave out the `contents` of the servers. Listing those takes time
     /// for each key.
     #[doc(hidden)]
     pub fn view_without_contents(&mut self) -> super::ClusterView {

@@ -28,7 +28,7 @@ impl SaveFolders {
     /// Returns the path of the automatic save `last`, whether it exists or not.
     pub(in crate::save) fn last_autosave_path(&self) -> Option<PathBuf> {
         let default_path = self.last.as_ref()?;
-        let Some(machine_name) = self.machine_vtable.name else {
+        let Some(machine_name) = self.machine_vtable.name() else {
             return Some(default_path.clone());
         };
 

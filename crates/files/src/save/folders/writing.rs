@@ -38,7 +38,7 @@ impl SaveFolders {
     /// has another state machine.
     pub(super) fn render_run(&self, run: &SavedRun) -> Result<String, SaveError> {
         self.machine_vtable
-            .check_name(run.machine_vtable.name)
+            .check_name(run.machine_vtable.name())
             .map_err(|error| SaveError::Unsavable(error.to_string()))?;
         run.text(self.bytes_max)
     }

@@ -186,7 +186,7 @@ impl StartFile {
 
     /// Converts to the starting point of a run, parsing the embedded save if there is one.
     /// Returns `None` for the start of the task being solved.
-    fn into_start(self, vtable: &MachineVtable) -> Result<Option<Begun>, SaveError> {
+    fn into_start(self, vtable: &'static MachineVtable) -> Result<Option<Begun>, SaveError> {
         Ok(match self {
             Self::Task => None,
             Self::New { nodes, seed } => Some(Begun::Fresh { nodes, seed }),
@@ -271,7 +271,7 @@ impl PastFile {
 
     /// Converts to a [`Past`] and a [`Pose`]. Fails unless there is a first branch, every other
     /// branch forks from an earlier one, and every position lies within its branch.
-    pub(in crate::save) fn into_past(self, vtable: &MachineVtable) -> Result<(Past, Pose), String> {
+    pub(in crate::save) fn into_past(self, vtable: &'static MachineVtable) -> Result<(Past, Pose), String> {
         let mut branches = Vec::new();
         for branch_file in self.branches {
             let branch = branch_file.into_branch(&branches)?;

@@ -2,7 +2,6 @@
 //! a cluster.
 
 use raft_play_syntax::Problem;
-use raft_server::machine::Inspect;
 
 use super::{
     FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptFile,
@@ -98,10 +97,7 @@ impl WrittenScript {
     }
 
     /// Replaces the typed commands with exact ones, by playing the script in `rehearsal`.
-    pub fn resolve<M: Inspect + Default>(
-        self,
-        rehearsal: Rehearsal<M>,
-    ) -> Result<Script, StoredCommandError> {
+    pub fn resolve(self, rehearsal: Rehearsal) -> Result<Script, StoredCommandError> {
         let commands = rehearsal.resolve_script_lines(&self.orders)?;
         Ok(Script {
             commands,

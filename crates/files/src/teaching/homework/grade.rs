@@ -1,8 +1,7 @@
 //! Grades a script as the solution of a task.
 
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, ImageError, TimedCommand, World};
+use raft_simulator::playground::{Command, HostKind, ImageError, MachineVtable, Simulation, TimedCommand};
 
 use super::{Aim, Goal, Task, plain_name};
 use crate::lesson::Watch;
@@ -126,7 +125,12 @@ pub fn grade_while(
     script: &Script,
     should_continue: &mut dyn FnMut(VirtualTime) -> bool,
 ) -> Result<Grade, ImageError> {
-    let mut world = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None)?;
+    let mut world = Simulation::restore(
+        MachineVtable::key_value(),
+        task.start.image.clone(),
+        HostKind::Inline,
+        None,
+    )?;
     let start = world.now();
     let deadline = start.after(task.time);
     let end = script
@@ -338,7 +342,7 @@ impl<'a> GradingRun<'a> {
     /// Executes commands up to the task's limit, and records a fault for each that must be ignored.
     fn execute_commands(
         &mut self,
-        world: &mut World<KeyValue>,
+        world: &mut Simulation,
         commands: &[TimedCommand],
         start: VirtualTime,
         end: VirtualTime,
@@ -367,7 +371,7 @@ impl<'a> GradingRun<'a> {
     /// executed.
     fn advance_and_execute_if_permitted(
         &mut self,
-        world: &mut World<KeyValue>,
+        world: &mut Simulation,
         timed: &TimedCommand,
     ) -> Result<(), String> {
         self.task.permits(&timed.command)?;
@@ -385,7 +389,7 @@ impl<'a> GradingRun<'a> {
     /// Runs `player` until it stops or the run is aborted, and checks the goals after each step.
     fn play_and_track_goals(
         &mut self,
-        world: &mut World<KeyValue>,
+        world: &mut Simulation,
         mut player: CommandPlayer,
     ) -> PlayerStopReason {
         if self.is_aborted {
@@ -425,7 +429,7 @@ impl<'a> GradingRun<'a> {
     }
 
     /// Evaluates each goal's condition, and records when it first held and first failed.
-    fn update_goal_progress(&mut self, world: &mut World<KeyValue>) {
+    fn update_goal_progress(&mut self, world: &mut Simulation) {
         // Grading doesn't read the trace records, so discard them.
         world.drain_records();
 

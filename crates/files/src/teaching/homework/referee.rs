@@ -1,7 +1,6 @@
 //! Enforces a task's limits on a script, as the screen does for typed lines.
 
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::Inspect;
 
 use super::permit::AttemptedCommands;
 use super::{Task, TaskText};
@@ -83,9 +82,9 @@ impl TaskLimitEnforcer {
 
     /// Fails at the first script line that the task refuses. Other errors are left for the real
     /// run.
-    pub fn require_permitted_script_lines<M: Inspect + Default>(
+    pub fn require_permitted_script_lines(
         &self,
-        mut rehearsal: Rehearsal<M>,
+        mut rehearsal: Rehearsal,
         lines: &[TimedStoredCommand],
     ) -> Result<(), StoredCommandError> {
         // Only typed lines depend on the state of the cluster, so simulate up to the last of them.

@@ -20,8 +20,7 @@ use std::path::Path;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_syntax::skip_blank;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, ImageError, MachineVtable, TimedCommand, World};
+use raft_simulator::playground::{HostKind, ImageError, MachineVtable, Simulation, TimedCommand};
 
 use super::permit::AttemptedCommands;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
@@ -468,7 +467,12 @@ fn describe_start_change(task: &Task, fingerprints: &SolvedTaskFingerprints) -> 
 /// Solution files store the result, so it must be the same in every version. Any difference that it
 /// misses shows up in the final state of the run.
 fn fingerprint_start(task: &Task, values: &BTreeMap<String, String>) -> Fingerprint {
-    let Ok(mut world) = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None) else {
+    let Ok(mut world) = Simulation::restore(
+        MachineVtable::key_value(),
+        task.start.image.clone(),
+        HostKind::Inline,
+        None,
+    ) else {
         return Fingerprint::from_text("");
     };
     let cluster = world.snapshot();

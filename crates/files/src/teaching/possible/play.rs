@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_server::machine::KeyValue;
 use raft_simulator::explain::phrases::choose_form;
 use raft_simulator::playground::{
     ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings,
-    Span, Switch, TimedCommand, World, node_names,
+    Simulation, Span, Switch, TimedCommand, node_names,
 };
 
 use super::log::{Entry, Log};
@@ -54,7 +53,7 @@ impl Run {
 ///
 /// A method returns `None` if the world departs from the plan, or the run exceeds [`WORK_MAX`].
 pub(super) struct WitnessRunRecorder<'a> {
-    world: World<KeyValue>,
+    world: Simulation,
     /// The state that the question is about. It maps positions to server IDs.
     state: &'a State,
     /// The settings before the run, some of which are restored at the end.
@@ -88,7 +87,7 @@ impl<'a> WitnessRunRecorder<'a> {
     /// The servers at the positions in `power_failures` lose their unsynced writes, and the crashed
     /// servers at the positions in `restarts` restart.
     pub(super) fn prepare_world_and_start(
-        mut world: World<KeyValue>,
+        mut world: Simulation,
         state: &'a State,
         power_failures: &[usize],
         restarts: &[usize],

@@ -225,7 +225,7 @@ impl Save {
     pub fn edit_with_implied_votes(
         &self,
         server: &EditedServer,
-        vtable: &MachineVtable,
+        vtable: &'static MachineVtable,
     ) -> Result<Self, SaveError> {
         let mut edited_save = edited(self, server, vtable)?;
         if vtable.is_custom_machine() {
@@ -257,7 +257,7 @@ fn replace_votes(
     mut save: Save,
     positions: &[usize],
     vote: Option<NodeId>,
-    vtable: &MachineVtable,
+    vtable: &'static MachineVtable,
 ) -> Result<Save, SaveError> {
     let Some(state) = extract_state(&save) else {
         return Ok(save);

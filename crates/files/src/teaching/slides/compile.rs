@@ -8,8 +8,6 @@ mod script;
 
 use std::sync::Arc;
 
-use raft_server::machine::{Inspect, KeyValue};
-
 pub(super) use self::block::ClusterSlideSource;
 use self::block::PlayedCommandBlock;
 pub use self::block::{ClusterSetup, is_script_command};
@@ -35,13 +33,13 @@ use crate::save::scalar::brief;
 use crate::teaching::homework::referee::TaskLimitEnforcer;
 
 /// Builds a lecture element by element, and plays each command block when it reaches it.
-pub(super) struct LectureCompiler<'a, M = KeyValue> {
+pub(super) struct LectureCompiler<'a> {
     host: &'a dyn LectureCompileHost,
     reading: LineReading,
     ambiguous_lines: AmbiguousLines,
     /// The finished parts, and the findings so far.
     lecture: CompiledLecture,
-    pub(super) cluster: LectureClusterState<M>,
+    pub(super) cluster: LectureClusterState,
     draft: LecturePartDraft,
     /// The view commands, such as `speed 2`, since the last `#` or `##` heading.
     view_commands: Vec<String>,
@@ -51,10 +49,10 @@ pub(super) struct LectureCompiler<'a, M = KeyValue> {
 }
 
 /// The current cluster of a lecture.
-pub(super) struct LectureClusterState<M = KeyValue> {
+pub(super) struct LectureClusterState {
     pub(super) recipe: RunRecipe,
     initial_state: Arc<InitialClusterState>,
-    pub(super) rehearsal: Rehearsal<M>,
+    pub(super) rehearsal: Rehearsal,
     /// True if the cluster belongs to a `without` story.
     is_story: bool,
     /// True after a failed `until`. Later commands expect its result, so their errors would only
@@ -266,9 +264,7 @@ impl<'a> LectureCompiler<'a> {
         }
         self.lecture
     }
-}
 
-impl<M: Inspect + Default> LectureCompiler<'_, M> {
     fn has_mistake(&self) -> bool {
         self.lecture.mistakes().next().is_some()
     }
@@ -299,7 +295,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         &mut self,
         line: &CommandBlockLine,
         text: &str,
-        translate: impl FnOnce(&mut Rehearsal<M>) -> Option<String>,
+        translate: impl FnOnce(&mut Rehearsal) -> Option<String>,
     ) -> String {
         if self.ambiguous_lines == AmbiguousLines::Translate
             && let Some(explicit_line) = translate(&mut self.cluster.rehearsal)
@@ -313,9 +309,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     fn report_remark(&mut self, line: usize, remark: impl std::fmt::Display) {
         self.lecture.findings.push(AuthorFinding::remark(line, remark));
     }
-}
 
-impl LectureCompiler<'_> {
     /// Plays a command block, and attaches its run to the last slide. A block at the very start
     /// of a part runs offscreen instead, and prepares the part's cluster.
     fn compile_command_block(

@@ -1,7 +1,7 @@
 //! The lines that start a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
 
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{ClusterView, HostKind, Settings, World, WorldOptions};
+use raft_simulator::playground::{ClusterView, HostKind, Settings, Simulation, World, WorldOptions};
 
 use crate::language::typed_logs::LogTableLabels;
 use crate::rehearsal::Rehearsal;
@@ -188,7 +188,9 @@ pub(super) fn build_fresh_cluster(node_count: u64, seed: u64) -> Result<Save, St
         host: HostKind::Inline,
         data_dir: None,
     };
-    let mut world = World::<KeyValue>::new(options).map_err(|error| error.to_string())?;
+    let mut world = World::<KeyValue>::new(options)
+        .map(Simulation::from)
+        .map_err(|error| error.to_string())?;
     Ok(Save {
         title: None,
         notes: Vec::new(),

@@ -1,8 +1,7 @@
 //! Answers the view commands of a script that runs without a screen, as the prompt would.
 
 use raft_play_files::language::typed_logs::LogTableLabels;
-use raft_server::machine::Inspect;
-use raft_simulator::playground::World;
+use raft_simulator::playground::Simulation;
 
 use super::topic::{PrintedPane, ReplReplyKind};
 use crate::cluster::story::Story;
@@ -33,10 +32,10 @@ impl ScriptView {
     /// # Errors
     ///
     /// If the line is no valid view command for this cluster.
-    pub fn execute_line<M: Inspect + Default>(
+    pub fn execute_line(
         &mut self,
         line: &str,
-        world: &mut World<M>,
+        world: &mut Simulation,
         labels: Option<&LogTableLabels>,
     ) -> Result<ScriptViewReply, String> {
         let cluster = world.snapshot();

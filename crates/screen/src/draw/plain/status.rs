@@ -3,9 +3,8 @@
 use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::language::{ParseContext, ServerNameResolver, format_changed_settings};
-use raft_server::machine::Inspect;
 use raft_simulator::check::Property;
-use raft_simulator::playground::{NodeView, Place, World};
+use raft_simulator::playground::{NodeView, Place, Simulation};
 
 use super::{GAP, PlainPrintout};
 use crate::cluster::story::Story;
@@ -27,10 +26,7 @@ const FOLDED_CELL: &str = "...";
 const MAX_COMMAND_WIDTH: u16 = 20;
 
 /// Returns the output of the `status` command for a cluster without a screen.
-pub fn format_cluster_status<M: Inspect + Default>(
-    world: &mut World<M>,
-    labels: Option<&LogTableLabels>,
-) -> PlainPrintout {
+pub fn format_cluster_status(world: &mut Simulation, labels: Option<&LogTableLabels>) -> PlainPrintout {
     let cluster = world.snapshot();
     let story = Story::for_state_machine(world.machine_vtable(), labels);
     let view = View::default();

@@ -5,7 +5,9 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use raft_consensus::types::Term;
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, Condition, HostKind, RoleView, Settings, World, WorldOptions};
+use raft_simulator::playground::{
+    Command, Condition, HostKind, RoleView, Settings, Simulation, World, WorldOptions,
+};
 
 use super::*;
 use crate::state::view::View;
@@ -259,7 +261,7 @@ fn assert_random_runs_draw_commits_correctly(seeds: std::ops::Range<u64>) -> Har
             host: HostKind::Inline,
             data_dir: None,
         };
-        let mut world: World<KeyValue> = World::new(options).unwrap();
+        let mut world: Simulation = World::<KeyValue>::new(options).map(Simulation::from).unwrap();
         // Entries of earlier terms then reach a majority before the leader's first entry does.
         world.command(Command::Batch { entries: 1 }).unwrap();
 

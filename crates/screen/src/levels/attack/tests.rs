@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use raft_play_files::teaching::course::level::{CourseLevel, RaftGuarantee};
 use raft_play_files::teaching::course::{Chapter, Course};
-use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    BarEnd, ClientBar, ClientsVerdict, ClusterView, Command, HostKind, NodeView, World,
+    BarEnd, ClientBar, ClientsVerdict, ClusterView, Command, HostKind, MachineVtable, NodeView, Simulation,
 };
 
 use super::super::game::LevelSimulation;
@@ -16,7 +15,7 @@ use super::super::hint::{MoveHint, find_nearest_win};
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
 
-type LevelSession = RewindableCluster<NarratedWorld<KeyValue>>;
+type LevelSession = RewindableCluster<NarratedWorld>;
 
 /// Returns the chapter of each level, and its setup with the rule off.
 fn load_all_levels() -> Vec<(Chapter, LevelSetup)> {
@@ -53,7 +52,7 @@ fn parse_moves(keys: &str) -> Vec<LevelMove> {
 fn play_in_session(chapter: &Chapter, moves: &[LevelMove], has_rule: bool) -> (LevelAttempt, LevelSession) {
     let played_steps = if has_rule { 2 } else { 1 };
     let image = chapter.start_after(played_steps).unwrap().image;
-    let world = World::restore(image, HostKind::Inline, None).unwrap();
+    let world = Simulation::restore(MachineVtable::key_value(), image, HostKind::Inline, None).unwrap();
     let mut session = RewindableCluster::new(NarratedWorld::from_here(world));
 
     let setup = LevelSetup::from_chapter(chapter, has_rule).unwrap();

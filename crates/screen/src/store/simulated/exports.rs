@@ -15,7 +15,6 @@ use raft_play_files::teaching::lecture::SpeakerNotes;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
 use raft_play_files::teaching::slides::ExportedLecture;
 use raft_play_syntax::shell::quote_for_shell;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
 use super::{SimulatedFiles, Store, recording_to_script};
@@ -26,8 +25,8 @@ use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
 use crate::store::host::{check_replaceable, write_new_export};
 
-impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for SimulatedFiles<S> {
-    fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
+impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
+    fn share_run(&mut self, world: &mut NarratedWorld, pose: Pose) -> Option<String> {
         if self.runs_user_programs() {
             return None;
         }
@@ -70,7 +69,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
         Ok(encode_for_students(SharedMaterial::Commands(Box::new(shared)))?)
     }
 
-    fn share_state(&mut self, world: &mut NarratedWorld<M>) -> Result<String, FileError> {
+    fn share_state(&mut self, world: &mut NarratedWorld) -> Result<String, FileError> {
         encode_save_as_share_code(self.build_save(world)?)
     }
 
@@ -160,7 +159,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
         (from, to): (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
         // The diagram is collected while a second cluster replays the run.
-        let OpenedCluster { world, title, .. } = self.create_replay_cluster::<M>(run)?;
+        let OpenedCluster { world, title, .. } = self.create_replay_cluster(run)?;
         let mut session = RewindableCluster::new(world.drawn(from, to));
         session.watch(self.watcher.clone());
 
@@ -190,7 +189,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
         let format = animation::Format::of(&path).map_err(FileError::Invalid)?;
 
         // The frames are recorded while a second cluster replays the run.
-        let world = self.create_replay_cluster::<M>(run)?.world;
+        let world = self.create_replay_cluster(run)?.world;
         let mut session = RewindableCluster::new(world.with_scheduled_user_commands(run.recording.commands));
         session.watch(self.watcher.clone());
 
@@ -206,10 +205,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Simulated
 
 impl<S: Store> SimulatedFiles<S> {
     /// Creates a second cluster at the start of the current run, in which `run` can be replayed.
-    fn create_replay_cluster<M: Inspect + Default>(
-        &self,
-        run: RunToReplay<'_>,
-    ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    fn create_replay_cluster(&self, run: RunToReplay<'_>) -> Result<OpenedCluster<NarratedWorld>, FileError> {
         let mut opened = self.create_cluster(&self.begun, HostKind::Inline)?;
         opened.world.set_labels(run.labels.cloned());
         Ok(opened)

@@ -10,8 +10,7 @@ use raft_play_files::teaching::homework as tasks;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
 use raft_play_syntax::shell::quote_for_shell;
-use raft_server::machine::Inspect;
-use raft_simulator::playground::{Settings, World, WorldError, WorldOptions, stored_nodes_of};
+use raft_simulator::playground::{Settings, Simulation, WorldError, WorldOptions, stored_nodes_of};
 
 use super::runs::continued;
 use super::{Homework, SimulatedFiles, Store};
@@ -23,11 +22,11 @@ use crate::store::files::OpenedCluster;
 use crate::store::open::{DEFAULT_NODE_COUNT, OpenError};
 use crate::store::typed_path::quote_typed_path;
 
-type OpenClusterResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
+type OpenClusterResult = Result<OpenedCluster<NarratedWorld>, FileError>;
 
 impl<S: Store> SimulatedFiles<S> {
     /// Opens a new cluster, an included scene or a save as the start of a run.
-    pub(super) fn open_start<M: Inspect + Default>(&mut self, start: Begun) -> OpenClusterResult<M> {
+    pub(super) fn open_start(&mut self, start: Begun) -> OpenClusterResult {
         let opened = self.create_cluster(&start, self.host)?;
         self.record_start_and_clear_task(start, &opened);
         Ok(opened)
@@ -47,7 +46,7 @@ impl<S: Store> SimulatedFiles<S> {
 
     /// Opens a row of the list of saves, such as `figure-8` or `task grow`, or a file with a save or
     /// a task.
-    pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenClusterResult<M> {
+    pub(super) fn open_by_name(&mut self, name: &str) -> OpenClusterResult {
         let included_task = name.strip_prefix(TASK_NAME_PREFIX);
         self.store.check_ready(included_task.unwrap_or(name))?;
 
@@ -98,11 +97,7 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Opens a run that was loaded under `name`. If it is a solution, the user continues its task.
-    pub(crate) fn open_saved_run<M: Inspect + Default>(
-        &mut self,
-        run: SavedRun,
-        name: &str,
-    ) -> OpenClusterResult<M> {
+    pub(crate) fn open_saved_run(&mut self, run: SavedRun, name: &str) -> OpenClusterResult {
         let labels = run.labels().cloned();
         let edit_warning = run.warn_about_edits();
         let pose = if run.past.is_some() {
@@ -133,16 +128,13 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Starts a task from its beginning, in the variant of the current student.
-    pub(super) fn open_task_text<M: Inspect + Default>(&mut self, text: TaskText) -> OpenClusterResult<M> {
+    pub(super) fn open_task_text(&mut self, text: TaskText) -> OpenClusterResult {
         let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&self.store);
         self.open_homework(homework.start(), homework)
     }
 
     /// Starts the current task again, in the variant for `student`.
-    pub(super) fn restart_task_for_student<M: Inspect + Default>(
-        &mut self,
-        student: &str,
-    ) -> OpenClusterResult<M> {
+    pub(super) fn restart_task_for_student(&mut self, student: &str) -> OpenClusterResult {
         let current = self.task.as_ref().ok_or(TaskActionError::NeedsNoName)?;
         check_student(student)?;
 
@@ -153,11 +145,7 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Opens the cluster in `save`, and makes `homework` the current task.
-    fn open_homework<M: Inspect + Default>(
-        &mut self,
-        save: Save,
-        homework: Homework,
-    ) -> OpenClusterResult<M> {
+    fn open_homework(&mut self, save: Save, homework: Homework) -> OpenClusterResult {
         let headless = format!(
             "raft-play grade {} {}",
             quote_for_shell(homework.source()),
@@ -178,13 +166,13 @@ impl<S: Store> SimulatedFiles<S> {
 
     /// Restores the cluster in `save`, and records it as the current one. After a failure, `self` is
     /// unchanged. `headless` is the command that runs the cluster without a screen.
-    fn restore_as_current<M: Inspect + Default>(
+    fn restore_as_current(
         &mut self,
         save: Save,
         name: &str,
         headless: String,
         task: Option<Homework>,
-    ) -> OpenClusterResult<M> {
+    ) -> OpenClusterResult {
         let start = Begun::of(name, &save);
         let opened = restore_cluster(self.machine_vtable(), save, self.host)?;
 
@@ -197,12 +185,12 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Opens the cluster in a data folder, or creates one there.
-    pub(crate) fn open_or_create_cluster_in_folder<M: Inspect + Default>(
+    pub(crate) fn open_or_create_cluster_in_folder(
         &mut self,
         folder: ClusterDataFolder,
         node_count: Option<u64>,
         seed: u64,
-    ) -> Result<OpenedCluster<NarratedWorld<M>>, OpenError> {
+    ) -> Result<OpenedCluster<NarratedWorld>, OpenError> {
         let ClusterDataFolder { path, rules, labels } = folder;
         let stored_node_count = stored_nodes_of(self.machine_vtable(), &path).map_err(WorldError::from)?;
         let options = WorldOptions {
@@ -216,7 +204,7 @@ impl<S: Store> SimulatedFiles<S> {
             data_dir: Some(path),
         };
 
-        let world = World::begin_with_vtable(self.machine_vtable(), options, BTreeMap::new())?;
+        let world = Simulation::begin(self.machine_vtable(), options, BTreeMap::new())?;
         let mut opened =
             OpenedCluster::from_world(NarratedWorld::from_here(world).with_files_in_data_folder());
         opened.world.set_labels(labels);

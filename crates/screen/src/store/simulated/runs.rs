@@ -3,7 +3,6 @@
 use raft_play_files::save;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
-use raft_server::machine::Inspect;
 
 use super::{Homework, SimulatedFiles, Store};
 use crate::cluster::session::Playable;
@@ -53,10 +52,7 @@ fn load_start_save(start: &Begun) -> Option<Save> {
 
 impl<S: Store> SimulatedFiles<S> {
     /// Returns the state of the cluster, with its title, and with its notes or its solution.
-    pub(super) fn build_save<M: Inspect + Default>(
-        &self,
-        world: &mut NarratedWorld<M>,
-    ) -> Result<Save, FileError> {
+    pub(super) fn build_save(&self, world: &mut NarratedWorld) -> Result<Save, FileError> {
         let solution = self
             .task
             .as_ref()
@@ -79,10 +75,7 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Returns the state of the cluster, and takes the past that the screen has attached to it.
-    pub(super) fn build_saved_run<M: Inspect + Default>(
-        &self,
-        world: &mut NarratedWorld<M>,
-    ) -> Result<SavedRun, FileError> {
+    pub(super) fn build_saved_run(&self, world: &mut NarratedWorld) -> Result<SavedRun, FileError> {
         let mut save = self.build_save(world)?;
         let mut past = world.replace_past(None);
 
@@ -106,7 +99,7 @@ impl<S: Store> SimulatedFiles<S> {
 }
 
 /// Returns the fingerprint of the state in which the shown branch ends, if it is known.
-fn find_final_state<M: Inspect + Default>(past: &Past, world: &mut NarratedWorld<M>) -> Option<Fingerprint> {
+fn find_final_state(past: &Past, world: &mut NarratedWorld) -> Option<Fingerprint> {
     let branch = &past.branches[past.shown.branch];
     let is_at_end = past.is_undone || past.shown.moment == branch.end;
     if is_at_end {

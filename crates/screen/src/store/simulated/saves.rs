@@ -16,7 +16,6 @@ use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture};
 use raft_play_files::teaching::without::Counterexample;
 use raft_play_files::teaching::{homework as tasks, lookup};
 use raft_play_syntax::shell::quote_for_shell;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{HostKind, MachineVtable};
 
 use super::homework::build_task_notes;
@@ -33,7 +32,7 @@ use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_
 use crate::store::markdown;
 use crate::store::preview::format_preview;
 
-impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFiles<S> {
+impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
     fn state_machine_vtable(&self) -> &'static MachineVtable {
         Self::machine_vtable(self)
     }
@@ -66,12 +65,12 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         }
 
         match self.load_run_for_preview(name) {
-            Ok(run) => format_preview::<M>(run),
+            Ok(run) => format_preview(self.machine_vtable(), run),
             Err(error) => vec![error.to_string()],
         }
     }
 
-    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<NarratedWorld>, FileError> {
         match source {
             ClusterSource::New { nodes, seed } => {
                 let seed = seed.unwrap_or_else(|| self.store.seed());
@@ -85,7 +84,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         }
     }
 
-    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld>, FileError> {
         // Opening overwrites the description of the current cluster, so restore it afterwards.
         let begun = self.begun.clone();
         let headless = self.headless.clone();
@@ -105,7 +104,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         opened
     }
 
-    fn create_cluster_at_start_of_past(&self, past: &Past) -> Result<NarratedWorld<M>, FileError> {
+    fn create_cluster_at_start_of_past(&self, past: &Past) -> Result<NarratedWorld, FileError> {
         let start = self
             .find_start_of_past(past)
             .ok_or(TaskActionError::TaskNotIncluded)?;
@@ -127,7 +126,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         // The user's programs run in every new cluster. This run had none, so its start must be stored
         // as a save instead.
         let would_run_programs = matches!(start, Begun::Fresh { .. }) && self.programs.is_some();
-        if would_run_programs && let Ok(save) = self.start_to_save::<M>(&start) {
+        if would_run_programs && let Ok(save) = self.start_to_save(&start) {
             self.begun = Begun::Save(Box::new(save));
         } else {
             self.begun = start;
@@ -149,7 +148,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         }
     }
 
-    fn capture_run(&mut self, world: &mut NarratedWorld<M>) -> Option<SavedRun> {
+    fn capture_run(&mut self, world: &mut NarratedWorld) -> Option<SavedRun> {
         if self.runs_user_programs() {
             return None;
         }
@@ -163,7 +162,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
 
     fn write_named_save(
         &mut self,
-        world: &mut NarratedWorld<M>,
+        world: &mut NarratedWorld,
         pose: Pose,
         name: &str,
         overwrite: Overwrite,
@@ -189,7 +188,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFi
         self.store.load_automatic(LAST).is_some()
     }
 
-    fn save_last(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Result<PathBuf, FileError> {
+    fn save_last(&mut self, world: &mut NarratedWorld, pose: Pose) -> Result<PathBuf, FileError> {
         if self.is_replaying_log() {
             return Err(UnsupportedError::SavingLog.into());
         }
@@ -288,9 +287,9 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Creates the cluster at `start` without the user's programs, and returns it as a save.
-    fn start_to_save<M: Inspect + Default>(&self, start: &Begun) -> Result<Save, FileError> {
+    fn start_to_save(&self, start: &Begun) -> Result<Save, FileError> {
         let mut opened =
-            create_cluster_at_start::<M>(self.machine_vtable(), start, BTreeMap::new(), HostKind::Inline)?;
+            create_cluster_at_start(self.machine_vtable(), start, BTreeMap::new(), HostKind::Inline)?;
         self.build_save(&mut opened.world)
     }
 

@@ -7,7 +7,6 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::save::share::Shared;
 use raft_play_files::save::{SaveFolders, UNFINISHED};
 use raft_play_files::teaching::homework::TaskText;
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::Command;
 
 use super::homework::build_task_notes;
@@ -19,7 +18,7 @@ use crate::state::opening::Opening;
 use crate::state::overlay::{Overlay, TaskProgress};
 use crate::state::view::Pace;
 
-type Screen = App<NarratedWorld<KeyValue>>;
+type Screen = App<NarratedWorld>;
 
 /// A student's folder, with the automatic saves in another one.
 struct Home(tempfile::TempDir);

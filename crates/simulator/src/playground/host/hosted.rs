@@ -10,7 +10,6 @@ use raft_consensus::types::{
     Term, VirtualTime, WriteSequence,
 };
 use raft_consensus::{Event, ReadWay, Role, RoleName, Settings as RaftSettings, TimerChange};
-use raft_server::machine::Inspect;
 use raft_server::node::{
     Applied, ClientAnswer, Effects, Node, NodeImage, NodeInput, RouteEvent, Routes, Sent, export_node,
     restore_sync,
@@ -18,6 +17,7 @@ use raft_server::node::{
 use raft_server::storage::simulated::{SimulatedDisk, SimulatedSync};
 use raft_server::storage::wal::{Wal, WalSync};
 
+use crate::playground::any_machine::AnyMachine;
 use crate::playground::clock::Clock;
 use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
 use crate::playground::disk_writes::{DiskRecords, LISTED};
@@ -158,19 +158,19 @@ fn restart_journal(disk: &mut SimulatedDisk) {
 }
 
 /// A running node, with its pending syncs and the files that mirror its disk.
-pub(in crate::playground) struct HostedNode<M> {
+pub(in crate::playground) struct HostedNode {
     id: NodeId,
-    node: Node<M, Wal<SimulatedDisk>>,
+    node: Node<AnyMachine, Wal<SimulatedDisk>>,
     syncs: BTreeMap<WriteSequence, Pending<Wal<SimulatedDisk>>>,
     mirror: Option<DiskFileMirror>,
     /// Empty between two steps. Only its memory is reused.
     effects: Effects<Wal<SimulatedDisk>>,
 }
 
-impl<M: Inspect + Default> HostedNode<M> {
+impl HostedNode {
     pub(in crate::playground) fn new(
         id: NodeId,
-        node: Node<M, Wal<SimulatedDisk>>,
+        node: Node<AnyMachine, Wal<SimulatedDisk>>,
         mirror: Option<DiskFileMirror>,
     ) -> Self {
         Self {
@@ -250,7 +250,7 @@ impl<M: Inspect + Default> HostedNode<M> {
     pub(super) fn execute_request_catching_panic(&mut self, request: HostRequest) -> HostResponse {
         catch_panic(|| self.execute(request)).unwrap_or_else(|panic| {
             // A panic in a user's state machine, which has a name, is reported with its entry.
-            if M::machine_name().is_some()
+            if self.node.machine().vtable().is_custom_machine()
                 && let Some((index, payload)) = self.entry_that_panicked()
             {
                 return HostResponse::Panicked(Box::new((index, payload, panic)));

@@ -1,16 +1,15 @@
 //! A host that runs all nodes on the world's thread.
 
 use raft_consensus::types::{NodeId, NodeMap};
-use raft_server::machine::Inspect;
 
 use super::{HostRequest, HostResponse, HostedNode, NodeHost};
 
 /// Nodes that are called directly.
-pub(super) struct InlineHost<M> {
-    nodes: NodeMap<HostedNode<M>>,
+pub(super) struct InlineHost {
+    nodes: NodeMap<HostedNode>,
 }
 
-impl<M> Default for InlineHost<M> {
+impl Default for InlineHost {
     fn default() -> Self {
         Self {
             nodes: NodeMap::new(),
@@ -18,8 +17,8 @@ impl<M> Default for InlineHost<M> {
     }
 }
 
-impl<M: Inspect + Default> NodeHost<M> for InlineHost<M> {
-    fn start(&mut self, id: NodeId, hosted: HostedNode<M>) {
+impl NodeHost for InlineHost {
+    fn start(&mut self, id: NodeId, hosted: HostedNode) {
         self.nodes.insert(id, hosted);
     }
 
@@ -30,7 +29,7 @@ impl<M: Inspect + Default> NodeHost<M> for InlineHost<M> {
             .execute_request_catching_panic(request)
     }
 
-    fn remove(&mut self, id: NodeId) -> HostedNode<M> {
+    fn remove(&mut self, id: NodeId) -> HostedNode {
         self.nodes
             .remove(&id)
             .expect("the world only removes running nodes")

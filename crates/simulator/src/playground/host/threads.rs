@@ -5,15 +5,14 @@ use std::thread::{self, JoinHandle};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 
 use super::{HostRequest, HostResponse, HostedNode, NodeHost};
 
-pub(super) struct ThreadHost<M> {
-    workers: BTreeMap<NodeId, NodeThread<M>>,
+pub(super) struct ThreadHost {
+    workers: BTreeMap<NodeId, NodeThread>,
 }
 
-impl<M> Default for ThreadHost<M> {
+impl Default for ThreadHost {
     fn default() -> Self {
         Self {
             workers: BTreeMap::new(),
@@ -22,15 +21,15 @@ impl<M> Default for ThreadHost<M> {
 }
 
 /// The world's handle to a node's thread.
-struct NodeThread<M> {
+struct NodeThread {
     requests: Sender<HostRequest>,
     responses: Receiver<HostResponse>,
-    thread: JoinHandle<HostedNode<M>>,
+    thread: JoinHandle<HostedNode>,
 }
 
-impl<M: Inspect + Default> NodeThread<M> {
+impl NodeThread {
     /// Starts the node's thread. It ends when the world drops the sender, and returns the node.
-    fn spawn(id: NodeId, mut hosted: HostedNode<M>) -> Self {
+    fn spawn(id: NodeId, mut hosted: HostedNode) -> Self {
         let (requests, inbox) = bounded(1);
         let (outbox, responses) = bounded(1);
         let serve = move || {
@@ -65,14 +64,14 @@ impl<M: Inspect + Default> NodeThread<M> {
     }
 
     /// Ends the thread, and returns its node.
-    fn release(self) -> HostedNode<M> {
+    fn release(self) -> HostedNode {
         drop(self.requests);
         self.thread.join().expect("a node's thread catches its panics")
     }
 }
 
-impl<M: Inspect + Default> NodeHost<M> for ThreadHost<M> {
-    fn start(&mut self, id: NodeId, hosted: HostedNode<M>) {
+impl NodeHost for ThreadHost {
+    fn start(&mut self, id: NodeId, hosted: HostedNode) {
         self.workers.insert(id, NodeThread::spawn(id, hosted));
     }
 
@@ -83,7 +82,7 @@ impl<M: Inspect + Default> NodeHost<M> for ThreadHost<M> {
             .call(request)
     }
 
-    fn remove(&mut self, id: NodeId) -> HostedNode<M> {
+    fn remove(&mut self, id: NodeId) -> HostedNode {
         self.workers
             .remove(&id)
             .expect("the world only removes running nodes")
@@ -92,7 +91,7 @@ impl<M: Inspect + Default> NodeHost<M> for ThreadHost<M> {
 }
 
 /// Stops all threads together with the world.
-impl<M> Drop for ThreadHost<M> {
+impl Drop for ThreadHost {
     fn drop(&mut self) {
         for (_, worker) in std::mem::take(&mut self.workers) {
             drop(worker.requests);

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_consensus::types::{Envelope, LogIndex, LogPosition, Message, NodeId, Payload, Snapshot};
 use raft_consensus::{Durability, Follower, Leader, Role, RoleName, State, Volatile};
-use raft_server::machine::Inspect;
 
 use super::server::{ProgramServer, ProgramStep};
 use super::state::{OutgoingMessage, RunningTimers};
@@ -22,7 +21,7 @@ pub(in crate::playground) struct ReplayedStep<'a> {
     pub(in crate::playground) sent: Vec<(OutgoingMessage, &'a RecordedMessage)>,
 }
 
-impl<M: Inspect + Default> ProgramServer<M> {
+impl ProgramServer {
     /// Replays a step of a recording. `received` is the message that caused it. Everything is on disk at
     /// once, because logs do not say when a server saves.
     ///

@@ -17,14 +17,16 @@ use raft_consensus::types::{
     RequestPreVoteResponse, Snapshot, WriteSequence,
 };
 use raft_consensus::{Event, ProposalRefusal, RoleName, TimerChange};
-use raft_server::machine::{Inspect, SerialCheck, Sessions};
+use raft_server::machine::{SerialCheck, Sessions};
 use raft_server::node::{Applied, ClientAnswer};
 
 use super::disk::{PersistedProgramState, ProgramDisk};
 use super::state::{OutgoingMessage, PendingIncomingRpc, ProgramServerState};
 use super::translation::{RawProgramMessage, to_rpc};
 use super::tutor::Difference;
-use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, events, snapshots};
+use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, events};
+use crate::playground::any_machine::AnyMachine;
+use crate::playground::machine_vtable::MachineVtable;
 use crate::playground::recording::{RecordedPrint, Recording};
 
 /// Maximum number of messages in one answer. A program that sends more would flood the simulator.
@@ -33,9 +35,9 @@ const MESSAGES_MAX: usize = 1_000;
 const REQUESTS_KEPT: usize = 1_024;
 
 /// A server that is a program.
-pub(in crate::playground) struct ProgramServer<M> {
+pub(in crate::playground) struct ProgramServer {
     program: Box<dyn Program>,
-    pub(super) machine: Sessions<M>,
+    pub(super) machine: Sessions<AnyMachine>,
     pub(super) state: ProgramServerState,
 }
 
@@ -82,15 +84,16 @@ impl ProgramStep {
     }
 }
 
-impl<M: Inspect + Default> ProgramServer<M> {
+impl ProgramServer {
     pub(in crate::playground) fn new(
+        vtable: &'static MachineVtable,
         id: NodeId,
         founders: Arc<Configuration>,
         program: Box<dyn Program>,
     ) -> Self {
         Self {
             program,
-            machine: Sessions::around(M::default()),
+            machine: Sessions::around(vtable.create_machine()),
             state: ProgramServerState::new(id, founders),
         }
     }
@@ -132,7 +135,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         self.state.last_event = None;
     }
 
-    pub(in crate::playground) fn machine(&self) -> &Sessions<M> {
+    pub(in crate::playground) fn machine(&self) -> &Sessions<AnyMachine> {
         &self.machine
     }
 
@@ -141,8 +144,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
     pub(in crate::playground) fn restore_state_and_rebuild_machine(&mut self, state: ProgramServerState) {
         self.state = state;
         let snapshot = self.state.snapshot.as_ref();
-        let machine = snapshot.and_then(|snapshot| snapshots::restore_machine(&snapshot.data));
-        self.machine = machine.unwrap_or_else(|| Sessions::around(M::default()));
+        let vtable = self.machine.machine().vtable();
+        let machine = snapshot.and_then(|snapshot| vtable.restore_sessions(&snapshot.data));
+        self.machine = machine.unwrap_or_else(|| Sessions::around(vtable.create_machine()));
 
         let entries = self.state.log.iter();
         for (index, entry) in entries.take_while(|(index, _)| *index <= self.state.applied) {
@@ -154,7 +158,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     pub(in crate::playground) fn stop(&mut self) -> Vec<ProposalId> {
         let proposals = std::mem::take(&mut self.state.proposals);
         self.state.clear_volatile_state();
-        self.machine = Sessions::around(M::default());
+        self.machine = Sessions::around(self.machine.machine().vtable().create_machine());
         proposals.into_values().flatten().map(|(_, id)| id).collect()
     }
 

@@ -8,10 +8,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_consensus::types::{
     Envelope, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, Snapshot,
-    SnapshotData,
 };
 use raft_consensus::{Compaction, Event, Log};
-use raft_server::machine::{Inspect, Sessions};
+use raft_server::machine::StateMachine as _;
 use raft_server::node::{ClientAnswer, snapshot};
 
 use super::events::StateBeforeEvent;
@@ -148,7 +147,7 @@ impl ProgramServerState {
     }
 }
 
-impl<M: Inspect + Default> ProgramServer<M> {
+impl ProgramServer {
     /// Gives the program a snapshot of the applied state, unless there is nothing new.
     pub(super) fn offer_snapshot_to_program(&mut self) -> Result<ProgramStep, ProgramFailure> {
         let index = self.state.applied;
@@ -188,7 +187,8 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let Some(snapshot) = snapshot.filter(|snapshot| snapshot.last.index > state.applied) else {
             return Ok(());
         };
-        self.machine = restore_machine(&snapshot.data).ok_or_else(|| {
+        let vtable = self.machine.machine().vtable();
+        self.machine = vtable.restore_sessions(&snapshot.data).ok_or_else(|| {
             format!(
                 "{}'s snapshot up to {} is damaged. Keep `data` unchanged",
                 state.id, snapshot.last
@@ -203,13 +203,6 @@ impl<M: Inspect + Default> ProgramServer<M> {
             .extend(covered_proposals.map(|(_, id)| (id, ClientAnswer::Unknown)));
         Ok(())
     }
-}
-
-/// Returns a state machine with the state of a snapshot, or `None` if the data is invalid.
-pub(super) fn restore_machine<M: Inspect + Default>(data: &SnapshotData) -> Option<Sessions<M>> {
-    let mut machine = Sessions::around(M::default());
-    snapshot::restore(&mut machine, data).ok()?;
-    Some(machine)
 }
 
 /// Returns what happened to the snapshot in an answer: the program took the one that it was

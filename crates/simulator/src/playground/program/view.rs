@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use raft_consensus::types::{Address, LogIndex};
 use raft_consensus::{Log, ReplicationState, RoleName};
-use raft_server::machine::{Inspect, SessionTable};
+use raft_server::machine::SessionTable;
 use raft_server::node::Routes;
 
 use super::ProgramServerState;
@@ -15,7 +15,7 @@ use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, R
 use crate::playground::disk_writes::DiskRecords;
 use crate::playground::host::{HostRequest, HostResponse};
 
-impl<M: Inspect + Default> ProgramServer<M> {
+impl ProgramServer {
     /// Answers a request about the server. Settings of the algorithm have no effect on a program.
     pub(in crate::playground) fn serve(&self, request: &HostRequest) -> HostResponse {
         match request {

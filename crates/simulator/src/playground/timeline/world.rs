@@ -1,14 +1,14 @@
 //! Connects worlds to time travel.
 
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::Inspect;
 
 use super::Rewind;
 use crate::playground::command::Command;
 use crate::playground::host::HostKind;
-use crate::playground::world::{Checkpoint, World};
+use crate::playground::typed_world::World;
+use crate::playground::world::{Checkpoint, Simulation};
 
-impl<M: Inspect + Default> Rewind for World<M> {
+impl Rewind for Simulation {
     type Checkpoint = Checkpoint;
 
     fn now(&self) -> VirtualTime {
@@ -75,5 +75,73 @@ impl<M: Inspect + Default> Rewind for World<M> {
 
     fn run_on(&mut self, host: HostKind) {
         self.run_on(host);
+    }
+}
+
+impl<M> Rewind for World<M> {
+    type Checkpoint = Checkpoint;
+
+    fn now(&self) -> VirtualTime {
+        <Simulation as Rewind>::now(self)
+    }
+
+    fn carried_out(&self) -> u32 {
+        <Simulation as Rewind>::carried_out(self)
+    }
+
+    fn next_event_at(&self) -> Option<VirtualTime> {
+        <Simulation as Rewind>::next_event_at(self)
+    }
+
+    fn is_halted(&self) -> bool {
+        <Simulation as Rewind>::is_halted(self)
+    }
+
+    fn go_on(&mut self) {
+        <Simulation as Rewind>::go_on(self);
+    }
+
+    fn happened(&self) -> u64 {
+        <Simulation as Rewind>::happened(self)
+    }
+
+    fn told(&mut self) -> u64 {
+        <Simulation as Rewind>::told(self)
+    }
+
+    fn step(&mut self) -> bool {
+        <Simulation as Rewind>::step(self)
+    }
+
+    fn run_until(&mut self, until: VirtualTime) {
+        <Simulation as Rewind>::run_until(self, until);
+    }
+
+    fn run_into(&mut self, time: VirtualTime, events: u32) {
+        <Simulation as Rewind>::run_into(self, time, events);
+    }
+
+    fn repeat(&mut self, command: &Command) {
+        <Simulation as Rewind>::repeat(self, command);
+    }
+
+    fn checkpoint(&mut self) -> Option<Checkpoint> {
+        <Simulation as Rewind>::checkpoint(self)
+    }
+
+    fn weight(checkpoint: &Checkpoint) -> u64 {
+        <Simulation as Rewind>::weight(checkpoint)
+    }
+
+    fn return_to(&mut self, checkpoint: &Checkpoint) -> bool {
+        <Simulation as Rewind>::return_to(self, checkpoint)
+    }
+
+    fn host(&self) -> HostKind {
+        <Simulation as Rewind>::host(self)
+    }
+
+    fn run_on(&mut self, host: HostKind) {
+        <Simulation as Rewind>::run_on(self, host);
     }
 }

@@ -9,10 +9,9 @@ use raft_consensus::types::{
     ProposalId,
 };
 use raft_consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome, Raft};
-use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
-use super::World;
+use super::Simulation;
 use crate::playground::host::{HostRequest, HostResponse};
 
 #[derive(Clone, Debug)]
@@ -25,7 +24,7 @@ pub(super) struct ClientAnswerAudit {
     first_wrong_answer: Option<String>,
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Audits the answers of a world in which nothing has happened yet.
     pub(crate) fn audit_answers(&mut self) {
         let founders = Configuration::of_voters(self.nodes.keys().copied());

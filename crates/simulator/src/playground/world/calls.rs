@@ -12,12 +12,11 @@ use raft_consensus::types::{
     ChunkedVec, ClientRequest, Entry, Forward, LogIndex, LogPosition, Message, NodeId, Payload, ProposalId,
     SerialNumber, SessionId, VirtualTime,
 };
-use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
 use super::super::cluster_view::{ClusterView, MessageView, NodeView};
 use super::super::command::CommandError;
-use super::{AnswerVerdict, FrozenNodeEvent, World};
+use super::{AnswerVerdict, FrozenNodeEvent, Simulation};
 
 /// Client requests and their answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -294,7 +293,7 @@ impl Calls {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Records client requests from now on.
     ///
     /// # Errors

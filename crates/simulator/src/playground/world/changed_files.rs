@@ -6,24 +6,22 @@
 use std::io;
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use raft_server::node;
 use raft_server::storage::simulated::FileContent;
 use raft_server::storage::wal::{OpenError, Recovered, is_log_lost};
 
 use super::super::command::{Command, CommandError};
 use super::super::mirror::{LogFiles, ServerFolder, collect_log_files, has_foreign_file};
-use super::World;
+use super::Simulation;
 use super::server_files::{create_disk_with_files, identity_of, is_unreadable_disk};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Reads the folder of a stopped node. If its files differ from the node's disk, returns the command
     /// that makes them its disk. This does not change the run.
     ///
     /// # Errors
     ///
     /// If the files can't be read, are too large, or belong to another server or cluster.
-    #[inline(never)]
     pub fn read_changed_files(&mut self, id: NodeId) -> Result<Option<Command>, CommandError> {
         self.retry_folder_move();
         let (Some(data_dir), Some(server)) = (&self.data_dir, self.nodes.get(&id)) else {

@@ -4,12 +4,10 @@
 //! contains the memory of the checks, the counts of requests, and the number of events executed at
 //! its time.
 
-use raft_server::machine::Inspect;
-
 use super::calls::Calls;
 use super::checks::SafetyChecks;
 use super::programs::ProgramsCheckpoint;
-use super::{ImageError, Requests, World, WorldImage};
+use super::{ImageError, Requests, Simulation, WorldImage};
 
 /// A copy of a world. It contains no state machines. They are restored from snapshots and logs.
 #[derive(Clone)]
@@ -48,13 +46,12 @@ impl Checkpoint {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns a copy of the current state. This does not change the run.
     ///
     /// # Errors
     ///
     /// If a node's disk has failed, and the node was not stopped yet.
-    #[inline(never)]
     pub fn checkpoint(&mut self) -> Result<Checkpoint, ImageError> {
         Ok(Checkpoint {
             image: self.image_without_programs()?,
@@ -72,16 +69,14 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// If the checkpoint is invalid. The world is then unchanged.
-    #[inline(never)]
     pub fn return_to(&mut self, checkpoint: &Checkpoint) -> Result<(), ImageError> {
         let image = checkpoint.image.clone();
         // Programs appear in the image as stopped nodes, even if they run, so such an image is not validated.
         let mut restored = match checkpoint.programs {
-            Some(_) => Self::from_trusted_image(image, self.host_kind)?,
-            None => Self::from_image(image, self.host_kind)?,
+            Some(_) => Self::from_trusted_image(self.machine_vtable, image, self.host_kind)?,
+            None => Self::from_image(self.machine_vtable, image, self.host_kind)?,
         };
 
-        restored.machine_vtable = self.machine_vtable;
         restored.carried_out = checkpoint.carried_out;
         restored.requests = checkpoint.requests;
         restored.checks = checkpoint.checks.clone();

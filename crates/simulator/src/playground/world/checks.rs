@@ -10,7 +10,7 @@ use raft_consensus::types::{
     WriteSequence,
 };
 use raft_consensus::{Event, Log, Persistent, RoleName, State};
-use raft_server::machine::{Execution, Inspect, StateMachine};
+use raft_server::machine::{Execution, StateMachine};
 use raft_server::node::{Applied, ClientAnswer};
 
 use super::super::program::WrongStep;
@@ -19,6 +19,7 @@ use super::image::ImagePendingEffects;
 use super::reference_machine::AnswerComparison;
 use super::replica::SnapshotReplayChecker;
 use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
+use crate::playground::machine_vtable::MachineVtable;
 
 /// The checks, with the violations that they found.
 #[derive(Clone)]
@@ -45,10 +46,10 @@ pub(super) struct SafetyChecks {
 const WRONG_STEPS_MAX: usize = 100;
 
 impl SafetyChecks {
-    pub(super) fn new(configuration: &Configuration) -> Self {
+    pub(super) fn new(vtable: &'static MachineVtable, configuration: &Configuration) -> Self {
         Self {
             checker: Checker::new(configuration.clone()),
-            snapshot_replay: SnapshotReplayChecker::new(),
+            snapshot_replay: SnapshotReplayChecker::new(vtable),
             violations: Vec::new(),
             new_violations: Vec::new(),
             earlier_count: 0,
@@ -66,7 +67,7 @@ impl SafetyChecks {
 
     /// Returns the data of a snapshot through `last`, for a server whose log does not contain it.
     /// `covered` are the entries that the server knows. If some are unknown, the state begins empty.
-    pub(super) fn replay_snapshot_or_assume_empty<M: StateMachine + Default>(
+    pub(super) fn replay_snapshot_or_assume_empty(
         &mut self,
         last: LogIndex,
         covered: Vec<(LogIndex, Payload)>,
@@ -74,13 +75,15 @@ impl SafetyChecks {
         for (index, payload) in covered {
             self.snapshot_replay.record_applied(index, &payload);
         }
-        if let Some(data) = self.snapshot_replay.replay_snapshot_data_through::<M>(last) {
+        if let Some(data) = self.snapshot_replay.replay_snapshot_data_through(last) {
             return data;
         }
 
         // Entries are missing. Use the snapshot of an empty state, and let later replays begin from it.
-        let empty_state = SnapshotReplayChecker::new().replay_snapshot_data_through::<M>(LogIndex::GENESIS);
-        let empty_state = empty_state.unwrap_or_default();
+        let empty_state = self
+            .snapshot_replay
+            .take_snapshot_of_empty_state()
+            .unwrap_or_default();
         self.snapshot_replay.trust_data(last, empty_state.clone());
         empty_state
     }
@@ -156,8 +159,8 @@ impl SafetyChecks {
     }
 
     /// Records the state that a node has recovered from its disk.
-    pub(super) fn on_started<M: Inspect + Default>(&mut self, node: NodeId, persistent: &Persistent) {
-        let snapshot = self.trust_and_normalize_snapshot::<M>(persistent);
+    pub(super) fn on_started(&mut self, node: NodeId, persistent: &Persistent) {
+        let snapshot = self.trust_and_normalize_snapshot(persistent);
         let log = all_entries(&persistent.log);
         self.check_fact(&Fact::Started {
             node,
@@ -168,18 +171,15 @@ impl SafetyChecks {
     }
 
     /// Takes a node's existing snapshot as correct, and returns it in the form that the checks compare.
-    fn trust_and_normalize_snapshot<M: Inspect + Default>(
-        &mut self,
-        persistent: &Persistent,
-    ) -> Option<Snapshot> {
+    fn trust_and_normalize_snapshot(&mut self, persistent: &Persistent) -> Option<Snapshot> {
         let snapshot = persistent.snapshot.as_ref()?;
         self.snapshot_replay.trust_snapshot(snapshot);
-        Some(self.snapshot_replay.normalize_snapshot_bytes::<M>(snapshot))
+        Some(self.snapshot_replay.normalize_snapshot_bytes(snapshot))
     }
 
     /// Records the state of a node that was running when a save was made.
-    pub(super) fn on_restored<M: Inspect + Default>(&mut self, node: NodeId, state: &State) {
-        let snapshot = self.trust_and_normalize_snapshot::<M>(&state.persistent);
+    pub(super) fn on_restored(&mut self, node: NodeId, state: &State) {
+        let snapshot = self.trust_and_normalize_snapshot(&state.persistent);
         let entries = state.persistent.log.iter();
         for (index, entry) in entries.take_while(|(index, _)| *index <= state.volatile.applied) {
             self.snapshot_replay.record_applied(index, &entry.payload);
@@ -275,7 +275,7 @@ impl SafetyChecks {
     }
 
     /// Checks what a node did in one step: its write, its leadership, its commit index and its match indices.
-    pub(super) fn on_step<M: Inspect + Default>(
+    pub(super) fn on_step(
         &mut self,
         node: NodeId,
         term: Term,
@@ -288,7 +288,7 @@ impl SafetyChecks {
             return;
         }
         if let Some(write) = write {
-            self.check_write::<M>(node, write);
+            self.check_write(node, write);
         }
         if role == RoleName::Leader {
             self.check_fact(&Fact::Led { node, term });
@@ -308,7 +308,7 @@ impl SafetyChecks {
     }
 
     /// Checks a write that a node has begun. A snapshot in it is compared with a replay of the committed entries.
-    fn check_write<M: Inspect + Default>(&mut self, node: NodeId, write: &Write) {
+    fn check_write(&mut self, node: NodeId, write: &Write) {
         let Write {
             sequence,
             metadata,
@@ -322,9 +322,9 @@ impl SafetyChecks {
         let snapshot = snapshot.as_ref();
         let replayed = snapshot.and_then(|snapshot| {
             self.snapshot_replay
-                .replay_snapshot_data_through::<M>(snapshot.last.index)
+                .replay_snapshot_data_through(snapshot.last.index)
         });
-        let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalize_snapshot_bytes::<M>(snapshot));
+        let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalize_snapshot_bytes(snapshot));
         if let Some(first) = self.snapshot_replay.first_state_index() {
             self.checker.forget_states_before(first);
         }

@@ -7,7 +7,7 @@ use raft_consensus::types::{ProposalId, SerialNumber, SessionCommand, SessionId}
 use raft_server::node::ClientAnswer;
 use serde::{Deserialize, Serialize};
 
-use super::World;
+use super::Simulation;
 
 /// Memory of the clients between their requests. Clients are not part of the cluster, so nothing of
 /// this is replicated.
@@ -73,7 +73,7 @@ impl Requests {
     }
 }
 
-impl<M> World<M> {
+impl Simulation {
     /// Returns the number of client requests by outcome.
     pub fn requests(&self) -> Requests {
         self.requests

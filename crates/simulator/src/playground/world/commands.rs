@@ -8,10 +8,8 @@ mod power;
 mod request;
 mod timers;
 
-use bytes::Bytes;
 use raft_consensus::types::{ClientRequest, JoinToken, MembershipChange, NodeId};
 use raft_consensus::{Compaction, Limits, Protections, RoleName};
-use raft_server::machine::Inspect;
 
 use self::power::PowerLossEffect;
 use self::request::to_membership_change;
@@ -20,23 +18,14 @@ use super::super::command::{Command, CommandError, milliseconds};
 use super::super::host::{HostInput, HostRequest};
 use super::super::record::TraceEvent;
 use super::super::settings::Span;
-use super::World;
+use super::Simulation;
 
-impl<M: Inspect + Default> World<M> {
-    /// Encodes a typed line as a command of the state machine.
-    ///
-    /// Only an invalid sample of the workload can fail to parse, because all other lines were checked before.
-    /// The state machine then gets the raw text, and answers with an error.
-    pub(crate) fn encode_command(line: &str) -> Bytes {
-        M::parse_command(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
-    }
-
+impl Simulation {
     /// Executes a command now, before all other events of this time.
     ///
     /// # Errors
     ///
     /// Returns the reason if the command is rejected. The world is then unchanged.
-    #[inline(never)]
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let leader = self.leader();
         let mut command = command.resolve_leader(leader)?;
@@ -80,7 +69,7 @@ impl<M: Inspect + Default> World<M> {
             Command::Propose { to, command } => {
                 self.propose(
                     to.expect("the command is resolved"),
-                    Self::encode_command(&command),
+                    self.machine_vtable.encode_command(&command),
                     false,
                 );
             }
@@ -114,7 +103,7 @@ impl<M: Inspect + Default> World<M> {
                 self.propose_in_session(
                     to.expect("the command is resolved"),
                     place,
-                    Self::encode_command(&command),
+                    self.machine_vtable.encode_command(&command),
                 );
             }
             Command::Retry { to } => self.retry_last_proposal(to.expect("the command is resolved")),

@@ -4,16 +4,15 @@ use std::sync::Arc;
 
 use raft_consensus::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, Term, WriteSequence};
 use raft_consensus::{RoleName, Rule};
-use raft_server::machine::Inspect;
 use raft_server::node::{Applied, ClientAnswer, Sent};
 
 use super::super::host::StepEffects;
 use super::super::network::MessageSendOutcome;
 use super::super::random::RandomPurpose;
 use super::super::record::TraceEvent;
-use super::{PendingSnapshot, ScheduledEvent, World};
+use super::{PendingSnapshot, ScheduledEvent, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Processes the effects of a node's step in order, and leaves `effects` empty.
     pub(super) fn process_effects(&mut self, id: NodeId, effects: &mut StepEffects) {
         self.mirror_errors.extend(effects.mirror_error.take());
@@ -21,7 +20,7 @@ impl<M: Inspect + Default> World<M> {
         if self.settings.rules.keeps(Rule::Majority) {
             self.checks.check_confirmations(id, &effects.events);
         }
-        self.checks.on_step::<M>(
+        self.checks.on_step(
             id,
             effects.term,
             effects.role,

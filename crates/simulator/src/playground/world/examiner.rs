@@ -19,13 +19,15 @@ use std::ops::AddAssign;
 
 use bytes::Bytes;
 use raft_consensus::types::{LogIndex, NodeId, Payload};
-use raft_server::machine::{Inspect, MachineSnapshot, RestoreError, SnapshotError, plain};
+use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotError, StateMachine as _, plain};
 use raft_server::node::snapshot;
 
 pub use self::difference::StateContents;
 use self::difference::StateDifference;
 pub(super) use self::entry::{StateMachineInputEntry, describe};
 use crate::check::{Property, Violation};
+use crate::playground::MachineVtable;
+use crate::playground::any_machine::AnyMachine;
 use crate::playground::panics::{CaughtPanic, catch_panic};
 
 /// A state of this size is compared after every second command, one of twice the size after every third, and
@@ -96,8 +98,9 @@ pub struct StateComparisonSide {
 
 impl StateMachineMistake {
     /// Reports the mistake as a violation by `node` at the entry `index`.
-    pub(super) fn into_finding<M: Inspect>(
+    pub(super) fn into_finding(
         self,
+        vtable: &MachineVtable,
         node: NodeId,
         index: LogIndex,
         payload: &Payload,
@@ -108,7 +111,10 @@ impl StateMachineMistake {
         };
         let violation = Violation {
             property,
-            detail: plain(&format!("At entry {index} ({}), {self}", describe::<M>(payload))),
+            detail: plain(&format!(
+                "At entry {index} ({}), {self}",
+                describe(vtable, payload)
+            )),
             nodes: vec![node],
             terms: Vec::new(),
             indices: vec![index],
@@ -159,9 +165,10 @@ impl AddAssign for StateMachineCheckCounts {
 }
 
 /// Two copies of a state machine. Both get the committed commands, and the cluster time if they use it.
-pub(super) struct StateMachineExaminer<M> {
-    first: M,
-    second: M,
+pub(super) struct StateMachineExaminer {
+    vtable: &'static MachineVtable,
+    first: AnyMachine,
+    second: AnyMachine,
     /// The last entry in their state.
     applied: LogIndex,
     recent_entries: VecDeque<StateMachineInputEntry>,
@@ -175,12 +182,13 @@ pub(super) struct StateMachineExaminer<M> {
     check_counts: StateMachineCheckCounts,
 }
 
-impl<M: Inspect + Default> StateMachineExaminer<M> {
+impl StateMachineExaminer {
     /// Returns `None` unless the state machine opts in to these checks, by having a name or its own disk.
-    pub(super) fn new_if_opted_in() -> Option<Self> {
-        (M::machine_name().is_some() || restarts::has_disk::<M>()).then(|| Self {
-            first: M::default(),
-            second: M::default(),
+    pub(super) fn new_if_opted_in(vtable: &'static MachineVtable) -> Option<Self> {
+        (vtable.is_custom_machine() || restarts::has_disk(vtable)).then(|| Self {
+            vtable,
+            first: vtable.create_machine(),
+            second: vtable.create_machine(),
             applied: LogIndex::GENESIS,
             recent_entries: VecDeque::new(),
             entry_count: 0,
@@ -192,12 +200,16 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
 
     /// Like [`new_if_opted_in`](Self::new_if_opted_in), but starts from a node's snapshot through
     /// `applied`. Also returns `None` if the snapshot can't be restored.
-    pub(super) fn from_snapshot(applied: LogIndex, data: &Bytes) -> Option<Self> {
-        let examiner = Self::new_if_opted_in()?;
+    pub(super) fn from_snapshot(
+        vtable: &'static MachineVtable,
+        applied: LogIndex,
+        data: &Bytes,
+    ) -> Option<Self> {
+        let examiner = Self::new_if_opted_in(vtable)?;
         let (_, state) = snapshot::decode(data).ok()?;
         Some(Self {
-            first: restore_machine(Some(&state)).ok()?,
-            second: restore_machine(Some(&state)).ok()?,
+            first: restore_machine(vtable, Some(&state)).ok()?,
+            second: restore_machine(vtable, Some(&state)).ok()?,
             applied,
             ..examiner
         })
@@ -219,7 +231,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         let result = catch_panic(|| self.apply_and_compare(entry))
             .unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
         self.remember_entry(entry.clone());
-        result.map_err(|mistake| mistake.into_finding::<M>(node, entry.index, &entry.payload))
+        result.map_err(|mistake| mistake.into_finding(self.vtable, node, entry.index, &entry.payload))
     }
 
     /// Tests crashes and restarts of a state machine on disk with the recent entries, if that is due.
@@ -231,12 +243,12 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         self.next_restart = 2 * self.entry_count;
 
         let entries = &*self.recent_entries.make_contiguous();
-        let result = catch_panic(|| restarts::check_all_scenarios::<M>(entries));
+        let result = catch_panic(|| restarts::check_all_scenarios(self.vtable, entries));
         let result = result.unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
 
         let last = &entries[entries.len() - 1];
         let restarts =
-            result.map_err(|mistake| mistake.into_finding::<M>(node, last.index, &last.payload))?;
+            result.map_err(|mistake| mistake.into_finding(self.vtable, node, last.index, &last.payload))?;
         self.check_counts.restarts += restarts;
         Ok(())
     }
@@ -277,7 +289,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
 
         let answer = entry.apply_to(&mut self.first)?;
         let contents = self.first.contents();
-        let compare = |machine: &M| StateDifference::compare_states(&contents, &machine.contents());
+        let compare = |machine: &AnyMachine| StateDifference::compare_states(&contents, &machine.contents());
 
         // The same entries must lead to the same state and the same answer.
         let other_answer = entry.apply_to(&mut self.second)?;
@@ -300,17 +312,18 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         self.next_comparison = self.entry_count + 1 + entries_to_skip;
 
         // The snapshot must contain the whole state.
-        compare(&restore_machine(Some(&snapshot_after))?).map_err(StateMachineMistake::Lacking)?;
+        compare(&restore_machine(self.vtable, Some(&snapshot_after))?)
+            .map_err(StateMachineMistake::Lacking)?;
         self.check_counts.snapshots += 1;
 
         // Restoring it must also replace an older state, as on a follower that lags behind.
-        let mut lagging: M = restore_machine(snapshot_before.as_ref())?;
+        let mut lagging = restore_machine(self.vtable, snapshot_before.as_ref())?;
         lagging.restore(&mut &snapshot_after[..])?;
         compare(&lagging).map_err(StateMachineMistake::Leftover)?;
 
         // A field that `contents` does not show can still change what a command does.
         if snapshot_before.is_some() {
-            let mut from_snapshot: M = restore_machine(snapshot_before.as_ref())?;
+            let mut from_snapshot = restore_machine(self.vtable, snapshot_before.as_ref())?;
             let other_answer = entry.apply_to(&mut from_snapshot)?;
             compare(&from_snapshot).map_err(StateMachineMistake::Hidden)?;
             StateDifference::compare_answers([(&self.first, &answer), (&from_snapshot, &other_answer)])
@@ -321,7 +334,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
 }
 
 /// Returns `None` if the state machine refuses to take a snapshot, which it may.
-fn take_machine_snapshot<M: Inspect>(machine: &mut M, index: LogIndex) -> io::Result<Option<Bytes>> {
+fn take_machine_snapshot(machine: &mut AnyMachine, index: LogIndex) -> io::Result<Option<Bytes>> {
     match machine.perform_snapshot(index).wait() {
         Ok(()) => machine.snapshot().map(MachineSnapshot::into_bytes).transpose(),
         Err(SnapshotError::Refused(_)) => Ok(None),
@@ -330,8 +343,11 @@ fn take_machine_snapshot<M: Inspect>(machine: &mut M, index: LogIndex) -> io::Re
 }
 
 /// Returns a new state machine, with the state of a snapshot if there is one.
-fn restore_machine<M: Inspect + Default>(state: Option<&Bytes>) -> Result<M, RestoreError> {
-    let mut machine = M::default();
+fn restore_machine(
+    vtable: &'static MachineVtable,
+    state: Option<&Bytes>,
+) -> Result<AnyMachine, RestoreError> {
+    let mut machine = vtable.create_machine();
     if let Some(state) = state {
         machine.restore(&mut &state[..])?;
     }

@@ -2,7 +2,6 @@
 
 use raft_consensus::durable::Inbound;
 use raft_consensus::types::{LogIndex, NodeId, WriteSequence};
-use raft_server::machine::Inspect;
 
 use super::super::cluster_view::{Condition, MessageId};
 use super::super::host::{HostInput, HostRequest, HostResponse};
@@ -10,9 +9,9 @@ use super::super::network::MessageInFlight;
 use super::super::program::ProgramInput;
 use super::super::record::{Loss, Stop, Timer, TraceEvent};
 use super::examiner::StateMachineMistake;
-use super::{FrozenNodeEvent, PendingSnapshot, ScheduledEvent, World};
+use super::{FrozenNodeEvent, PendingSnapshot, ScheduledEvent, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     pub(super) fn execute_event(&mut self, event: ScheduledEvent) {
         match event {
             ScheduledEvent::Delivery(message) => self.deliver_message(message),
@@ -149,7 +148,8 @@ impl<M: Inspect + Default> World<M> {
             HostResponse::Panicked(panicked) => {
                 let (index, payload, panic) = *panicked;
                 let reason = format!("its state machine panics at entry {index}");
-                let finding = StateMachineMistake::Panic(panic).into_finding::<M>(id, index, &payload);
+                let finding =
+                    StateMachineMistake::Panic(panic).into_finding(self.machine_vtable, id, index, &payload);
                 self.checks.report_finding(finding);
                 self.stop_node(id, |_| Stop::Failed { reason });
             }

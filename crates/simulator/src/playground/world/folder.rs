@@ -6,23 +6,21 @@
 use std::path::PathBuf;
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use raft_server::node::first_nodes;
 use raft_server::storage::Syncing;
 
 use super::super::host::{HostRequest, HostResponse, StoppedNode};
 use super::super::mirror::collect_log_files;
 use super::server_files::write_log_files;
-use super::{World, WorldError};
+use super::{Simulation, WorldError};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Mirrors the disks to an empty folder that the caller deletes after the run. Nothing in it is
     /// synced.
     ///
     /// # Errors
     ///
     /// If the files can't be written. The world can continue without them.
-    #[inline(never)]
     #[expect(clippy::needless_pass_by_value, reason = "users' programs pass a `PathBuf`")]
     pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
         self.mirror_to_vacant_folder(&path, Syncing::Never)

@@ -19,7 +19,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use raft_server::node::first_nodes;
 use raft_server::storage::Syncing;
 
@@ -27,7 +26,7 @@ use super::super::data_dir::{DataDir, StoredCluster};
 use super::super::host::{HostRequest, HostResponse};
 use super::super::mirror::{DiskFileMirror, LogFiles, collect_log_files};
 use super::server_files::{is_unreadable_disk, write_log_files};
-use super::{World, WorldError};
+use super::{Simulation, WorldError};
 
 /// A data directory that follows no world.
 pub(super) struct FolderMove {
@@ -55,10 +54,9 @@ impl FolderMove {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Takes over the data directory of another world, and mirrors this world's disks there. If that fails,
     /// it is [reported](Self::drain_complaints), and each [sync](Self::sync_mirrors) tries again.
-    #[inline(never)]
     pub fn take_files_from(&mut self, mut previous: Self) {
         if let Some(mut folder_move) = previous.release_folder() {
             folder_move.is_failure_reported = false;
@@ -72,7 +70,7 @@ impl<M: Inspect + Default> World<M> {
         path: &Path,
         syncing: Syncing,
     ) -> Result<(), WorldError> {
-        let folder = DataDir::open_vacant(self.machine_vtable, path, syncing)?;
+        let folder = DataDir::open_vacant(self.machine_vtable.for_data_folder(), path, syncing)?;
         self.try_to_move_folder(&mut FolderMove::new(folder))
     }
 

@@ -18,7 +18,6 @@ use raft_consensus::types::{
     ClusterId, Configuration, Envelope, Incarnation, JoinToken, LocalTime, LogIndex, LogPosition, NodeId,
     ProposalId, Term, VirtualTime, WriteSequence,
 };
-use raft_server::machine::Inspect;
 use raft_server::node;
 use raft_server::node::{NodeSettings, Routes, StartError, first_nodes};
 use raft_server::storage::simulated;
@@ -37,7 +36,7 @@ use super::super::settings::{DiskSettings, Settings, Span};
 use super::load::client_pause;
 use super::routes::{build_initial_routes, gossip_pause};
 use super::start::{NODES_MAX, WorldError, node_settings};
-use super::{Clients, FrozenNodeEvent, SimulatedServerState, World};
+use super::{Clients, FrozenNodeEvent, SimulatedServerState, Simulation};
 use crate::check::Violation;
 
 /// The complete state of a world between two events.
@@ -345,13 +344,12 @@ pub(super) fn timer_duration(
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns the complete state of the world. This does not change the run.
     ///
     /// # Errors
     ///
     /// If a node's disk has failed, and the node was not stopped yet.
-    #[inline(never)]
     pub fn image(&mut self) -> Result<WorldImage, ImageError> {
         if !self.host.programs.is_empty() {
             return Err(ImageError::World(

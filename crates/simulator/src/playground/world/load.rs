@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 
 use super::super::cluster_view::Condition;
 use super::super::command::Command;
 use super::super::load::Load;
 use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::TraceEvent;
-use super::{EventQueueSlot, ScheduledEvent, World};
+use super::{EventQueueSlot, ScheduledEvent, Simulation};
 
 /// State of the workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -33,7 +32,7 @@ pub(super) fn client_pause(random: RandomSource, load: Load, ordinal: u64) -> Du
     random.duration(RandomPurpose::LoadPause, &[ordinal], load.pause_range())
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Sets the workload. `None` stops it.
     pub(super) fn set_load(&mut self, load: Option<Load>) {
         if let Some(slot) = self.workload.next.take() {
@@ -56,7 +55,7 @@ impl<M: Inspect + Default> World<M> {
                     }));
                     // `Retry` repeats the user's latest command, not one of the workload.
                     let last = self.clients.last.take();
-                    self.propose(node, Self::encode_command(&command), false);
+                    self.propose(node, self.machine_vtable.encode_command(&command), false);
                     self.clients.last = last;
                 }
                 WorkloadOperation::Query(query) => {
@@ -99,9 +98,9 @@ impl<M: Inspect + Default> World<M> {
         // Programs have no reads.
         let has_reads = self.host.programs.is_empty();
         let operation = if has_reads && happens(RandomPurpose::LoadKind, load.reads) {
-            M::sample_query(key).map(WorkloadOperation::Query)
+            (self.machine_vtable.sample_query)(key).map(WorkloadOperation::Query)
         } else {
-            M::sample_command(key, ordinal).map(WorkloadOperation::Command)
+            (self.machine_vtable.sample_command)(key, ordinal).map(WorkloadOperation::Command)
         };
         Some((self.choose_receiver(load)?, operation?))
     }

@@ -8,7 +8,6 @@ use raft_consensus::types::{
     ClientRequest, InstallSnapshotResponse, Message, NodeId, ProposalId, Term, WriteSequence,
 };
 use raft_consensus::{ChangeRefusal, ProposalRefusal, RoleName, TimerChange, TransferRefusal};
-use raft_server::machine::Inspect;
 use raft_server::node::{ClientAnswer, NodeSettings};
 
 use super::super::cluster_view::{Condition, MessageId};
@@ -20,7 +19,9 @@ use super::super::program::{
 };
 use super::super::record::{Stop, Timer, TraceEvent};
 use super::recorded::RecordingReplay;
-use super::{EventQueueSlot, FrozenNodeEvent, RunningTimer, ScheduledEvent, SimulatedServerState, World};
+use super::{
+    EventQueueSlot, FrozenNodeEvent, RunningTimer, ScheduledEvent, SimulatedServerState, Simulation,
+};
 use crate::check::Violation;
 use crate::playground::Switch;
 
@@ -75,12 +76,12 @@ impl SimulatedServerState {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Replaces nodes with programs. The nodes must not have started yet.
     pub(super) fn add_programs(&mut self, programs: BTreeMap<NodeId, Box<dyn Program>>) {
         let founders = Arc::new(self.configuration.clone());
         for (id, program) in programs {
-            let server = ProgramServer::new(id, Arc::clone(&founders), program);
+            let server = ProgramServer::new(self.machine_vtable, id, Arc::clone(&founders), program);
             self.host.programs.insert(id, server);
         }
     }
@@ -90,13 +91,13 @@ impl<M: Inspect + Default> World<M> {
         !self.host.programs.is_empty()
     }
 
-    pub(super) fn program(&mut self, id: NodeId) -> &mut ProgramServer<M> {
+    pub(super) fn program(&mut self, id: NodeId) -> &mut ProgramServer {
         let program = self.host.programs.get_mut(&id);
         program.expect("callers check that the server is a program")
     }
 
     /// Returns a program after setting its clock to the server's local time.
-    fn program_with_current_time(&mut self, id: NodeId) -> &mut ProgramServer<M> {
+    fn program_with_current_time(&mut self, id: NodeId) -> &mut ProgramServer {
         let now = self.clock(id).at(self.now);
         let program = self.program(id);
         program.set_time(now);
@@ -128,7 +129,7 @@ impl<M: Inspect + Default> World<M> {
         match self.program_with_current_time(id).start(is_new_process) {
             Ok(step) => {
                 let persistent = self.program(id).state().persistent();
-                self.checks.on_started::<M>(id, &persistent);
+                self.checks.on_started(id, &persistent);
                 self.server(id).term = persistent.metadata.term;
                 self.record(TraceEvent::Started {
                     node: id,
@@ -264,7 +265,7 @@ impl<M: Inspect + Default> World<M> {
         // The checks would read match indices from the events. A program may report those late, so the checks
         // get no events.
         self.checks
-            .on_step::<M>(id, term, known_role, step.change.as_ref(), step.commit, &[]);
+            .on_step(id, term, known_role, step.change.as_ref(), step.commit, &[]);
         let snapshot = step.change.as_ref().and_then(|change| change.snapshot.as_ref());
         if let Some(snapshot) = snapshot {
             self.reference_machine.skip_to_snapshot(snapshot);
@@ -405,7 +406,7 @@ fn too_many_messages_failure(id: NodeId) -> ProgramFailure {
 }
 
 /// Time travel.
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns the programs at this moment, if there are any.
     pub(super) fn programs_checkpoint(&self) -> Option<ProgramsCheckpoint> {
         if self.host.programs.is_empty() {
@@ -439,7 +440,7 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn restore_programs(
         &mut self,
         checkpoint: &ProgramsCheckpoint,
-        programs: BTreeMap<NodeId, ProgramServer<M>>,
+        programs: BTreeMap<NodeId, ProgramServer>,
     ) {
         self.host.programs = programs;
         for (&id, original) in &checkpoint.originals {

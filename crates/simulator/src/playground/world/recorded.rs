@@ -9,7 +9,6 @@ use std::sync::Arc;
 use raft_consensus::durable::Metadata;
 use raft_consensus::types::{Envelope, LogPosition, NodeId, ProposalId};
 use raft_consensus::{Event, Follower, Role, RoleName};
-use raft_server::machine::Inspect;
 
 use super::super::cluster_view::{Condition, MessageId};
 use super::super::command::Command;
@@ -18,7 +17,7 @@ use super::super::record::{Loss, Stop, TraceEvent};
 use super::super::recording::{
     Cause, RecordedMessage, RecordedPrint, RecordedRaftMistake, RecordedStep, Recording,
 };
-use super::{EventQueueSlot, ScheduledEvent, World};
+use super::{EventQueueSlot, ScheduledEvent, Simulation};
 use crate::check::{Property, Violation};
 
 /// A recording, and how far it was played.
@@ -123,7 +122,7 @@ impl RecordingReplay {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Begins to play a recording, if the programs come from one.
     pub(super) fn begin_replay(&mut self) {
         let mut programs = self.host.programs.values();
@@ -403,9 +402,7 @@ impl<M: Inspect + Default> World<M> {
                 continue;
             }
             let covered = program.entries_through(last.index);
-            let data = self
-                .checks
-                .replay_snapshot_or_assume_empty::<M>(last.index, covered);
+            let data = self.checks.replay_snapshot_or_assume_empty(last.index, covered);
             self.program(id).give_snapshot(last, data);
         }
     }
@@ -418,7 +415,7 @@ impl<M: Inspect + Default> World<M> {
         if step.unknown.term {
             state.role = Role::Follower(Follower::default());
         }
-        self.checks.on_restored::<M>(id, &state);
+        self.checks.on_restored(id, &state);
         let last = state.persistent.log.last_position();
         let term = state.persistent.metadata.term;
         if is_restart {

@@ -18,7 +18,7 @@ use bytes::Bytes;
 use foldhash::quality::FixedState;
 use raft_consensus::Persistent;
 use raft_consensus::types::{LogIndex, NodeId, Payload, ProposalId, Snapshot};
-use raft_server::machine::{Execution, Inspect, SerialCheck, Sessions, StateMachine, readable};
+use raft_server::machine::{Execution, SerialCheck, Sessions, StateMachine, readable};
 use raft_server::node::{Applied, ClientAnswer, snapshot};
 
 pub use self::changes::AppliedStateChange;
@@ -28,6 +28,8 @@ use super::examiner::{
     StateMachineMistake,
 };
 use crate::check::{Violation, WrongAnswer};
+use crate::playground::any_machine::AnyMachine;
+use crate::playground::machine_vtable::MachineVtable;
 use crate::playground::panics::catch_panic;
 
 /// Minimum number of latest entries that are kept. The maximum is twice as many. Answers from older
@@ -45,7 +47,8 @@ const ATTEMPTS_MAX: usize = 128;
 const ATTEMPTED_ENTRIES_MAX: usize = 2 * ENTRIES_KEPT;
 
 /// The reference machine, with the entries that it has replayed.
-pub(super) struct ReferenceMachine<M> {
+pub(super) struct ReferenceMachine {
+    vtable: &'static MachineVtable,
     /// State from which all replays begin.
     base: ReplayBaseSnapshot,
     /// The next `base`, once enough entries follow it.
@@ -53,17 +56,17 @@ pub(super) struct ReferenceMachine<M> {
     /// Entries after the base, with their answers.
     entries: VecDeque<ReplayedEntry>,
     /// The replay that has applied all entries.
-    latest: MachineReplay<M>,
+    latest: MachineReplay,
     /// Replays for nodes that answered reads from older states.
-    lagging_replays: BTreeMap<NodeId, MachineReplay<M>>,
+    lagging_replays: BTreeMap<NodeId, MachineReplay>,
     /// Replays for nodes whose states the screen shows.
-    change_replays: BTreeMap<NodeId, StateChangeReplay<M>>,
+    change_replays: BTreeMap<NodeId, StateChangeReplay>,
     /// Pending reads.
     pending_reads: BTreeMap<ProposalId, Bytes>,
     /// The local reads among them.
     local_reads: BTreeSet<ProposalId>,
     /// Gets the same commands as `latest`. It is dropped at its first finding.
-    examiner: Option<Box<StateMachineExaminer<M>>>,
+    examiner: Option<Box<StateMachineExaminer>>,
     /// The checks of all examiners so far.
     pub(super) examined: StateMachineCheckCounts,
     /// True if a state machine without an examiner has broken its invariant.
@@ -81,8 +84,8 @@ struct ReplayBaseSnapshot {
 }
 
 /// A state machine that has applied all entries up to an index.
-struct MachineReplay<M> {
-    machine: Sessions<M>,
+struct MachineReplay {
+    machine: Sessions<AnyMachine>,
     applied: LogIndex,
 }
 
@@ -104,13 +107,13 @@ pub(super) struct AnswerComparison {
     pub(super) wrong: Option<WrongAnswer>,
 }
 
-impl<M: StateMachine + Default> MachineReplay<M> {
+impl MachineReplay {
     /// Creates a state machine from a base snapshot. Returns `None` if its data is invalid.
-    fn from_base(base: &ReplayBaseSnapshot) -> Option<Self> {
-        let mut machine = Sessions::around(M::default());
-        if let Some(data) = &base.data {
-            snapshot::restore(&mut machine, &data.clone().into()).ok()?;
-        }
+    fn from_base(vtable: &'static MachineVtable, base: &ReplayBaseSnapshot) -> Option<Self> {
+        let machine = match &base.data {
+            Some(data) => vtable.restore_sessions(&data.clone().into())?,
+            None => Sessions::around(vtable.create_machine()),
+        };
         let applied = base.index;
         Some(Self { machine, applied })
     }
@@ -122,7 +125,8 @@ impl<M: StateMachine + Default> MachineReplay<M> {
 
     /// Returns the entry that was just applied, if it reached the state machine. A repeated command does not.
     fn last_machine_input(&self, payload: &Payload, execution: &Execution) -> Option<StateMachineInputEntry> {
-        let is_time_input = M::uses_cluster_time() && matches!(payload, Payload::ClusterTime(_));
+        let is_time_input =
+            self.machine.machine().uses_cluster_time() && matches!(payload, Payload::ClusterTime(_));
         (is_time_input || matches!(execution, Execution::Executed(_))).then(|| StateMachineInputEntry {
             index: self.applied,
             time: self.machine.table().time(),
@@ -142,11 +146,12 @@ impl<M: StateMachine + Default> MachineReplay<M> {
     }
 }
 
-impl<M: Inspect + Default> ReferenceMachine<M> {
-    pub(super) fn new() -> Self {
-        let machine = Sessions::around(M::default());
+impl ReferenceMachine {
+    pub(super) fn new(vtable: &'static MachineVtable) -> Self {
+        let machine = Sessions::around(vtable.create_machine());
         let index = LogIndex::GENESIS;
         Self {
+            vtable,
             base: ReplayBaseSnapshot { index, data: None },
             next_base: None,
             entries: VecDeque::new(),
@@ -158,7 +163,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             change_replays: BTreeMap::new(),
             pending_reads: BTreeMap::new(),
             local_reads: BTreeSet::new(),
-            examiner: StateMachineExaminer::new_if_opted_in().map(Box::new),
+            examiner: StateMachineExaminer::new_if_opted_in(vtable).map(Box::new),
             examined: StateMachineCheckCounts::default(),
             has_broken_invariant: false,
             is_off: false,
@@ -207,11 +212,11 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
         let data = snapshot.data.read_all().ok();
         let base = ReplayBaseSnapshot { index, data };
-        if let Some(latest) = MachineReplay::from_base(&base) {
+        if let Some(latest) = MachineReplay::from_base(self.vtable, &base) {
             self.examiner = base
                 .data
                 .as_ref()
-                .and_then(|data| StateMachineExaminer::from_snapshot(index, data))
+                .and_then(|data| StateMachineExaminer::from_snapshot(self.vtable, index, data))
                 .map(Box::new);
             self.base = base;
             self.next_base = None;
@@ -259,7 +264,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         match self.replay_entry_if_next(index, &applied.payload) {
             Some(entry) => self.run_examiner(|examiner| examiner.apply_and_check_entry(node, &entry)),
             // A state machine without a name may have no examiner, but its invariant is still checked.
-            None if is_new && M::machine_name().is_none() => self.check_invariant(node, applied),
+            None if is_new && !self.vtable.is_custom_machine() => self.check_invariant(node, applied),
             None => None,
         }
     }
@@ -274,7 +279,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
         self.has_broken_invariant = true;
         let mistake = StateMachineMistake::BareInvariant(reason.to_string());
-        Some(mistake.into_finding::<M>(node, applied.position.index, &applied.payload))
+        Some(mistake.into_finding(self.vtable, node, applied.position.index, &applied.payload))
     }
 
     /// Returns a mistake that the state machine would make at this restart of a node, if it had its own disk.
@@ -285,7 +290,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     /// Runs a check of the examiner, if there is one. A finding ends all its checks.
     fn run_examiner(
         &mut self,
-        check: impl FnOnce(&mut StateMachineExaminer<M>) -> Result<(), Box<StateMachineFinding>>,
+        check: impl FnOnce(&mut StateMachineExaminer) -> Result<(), Box<StateMachineFinding>>,
     ) -> Option<Box<StateMachineFinding>> {
         let examiner = self.examiner.as_mut()?;
         let checked = check(examiner);
@@ -305,7 +310,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         violation: &Violation,
     ) -> Option<Box<StateMachineFinding>> {
         // Only a state machine with a name is searched.
-        M::machine_name()?;
+        self.vtable.name()?;
         let node = *violation.nodes.first()?;
         let entry_count = self.position_of(*violation.indices.first()?)? + 1;
 
@@ -320,10 +325,10 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
     /// Passes the first `entry_count` entries after the base to a new examiner, and returns its first finding.
     fn examine_from_base(&self, node: NodeId, entry_count: usize) -> Option<Box<StateMachineFinding>> {
-        let mut replay = MachineReplay::<M>::from_base(&self.base)?;
+        let mut replay = MachineReplay::from_base(self.vtable, &self.base)?;
         let mut examiner = match &self.base.data {
-            Some(data) => StateMachineExaminer::<M>::from_snapshot(self.base.index, data)?,
-            None => StateMachineExaminer::new_if_opted_in()?,
+            Some(data) => StateMachineExaminer::from_snapshot(self.vtable, self.base.index, data)?,
+            None => StateMachineExaminer::new_if_opted_in(self.vtable)?,
         };
         self.entries.iter().take(entry_count).find_map(|replayed| {
             let execution = replay.apply(&replayed.payload);
@@ -465,7 +470,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
     /// Returns the state at an earlier index. A running node never goes back, so it replays each
     /// entry at most once.
-    fn replay_node_to_index(&mut self, node: NodeId, index: LogIndex) -> Option<&MachineReplay<M>> {
+    fn replay_node_to_index(&mut self, node: NodeId, index: LogIndex) -> Option<&MachineReplay> {
         if index < self.base.index || index > self.latest.applied {
             return None;
         }
@@ -475,7 +480,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             .lagging_replays
             .remove(&node)
             .filter(|replay| replay.applied <= index);
-        let mut replay = reusable.or_else(|| MachineReplay::from_base(&self.base))?;
+        let mut replay = reusable.or_else(|| MachineReplay::from_base(self.vtable, &self.base))?;
         while replay.applied < index {
             let next = &self.entries[self.position_of(replay.applied.next())?];
             replay.apply(&next.payload);
@@ -559,7 +564,6 @@ fn hash_answer(execution: &Execution) -> u64 {
 #[cfg(test)]
 mod tests {
     use raft_consensus::types::{LogPosition, Term};
-    use raft_server::machine::KeyValue;
 
     use super::*;
 
@@ -573,16 +577,13 @@ mod tests {
         }
     }
 
-    fn compare(
-        reference_machine: &mut ReferenceMachine<KeyValue>,
-        applied: &Applied,
-    ) -> Option<AnswerComparison> {
+    fn compare(reference_machine: &mut ReferenceMachine, applied: &Applied) -> Option<AnswerComparison> {
         assert_eq!(reference_machine.replay_and_check(S1, applied), None);
         reference_machine.compare_entry_answer(applied)
     }
 
     /// Returns whether the check accepts a read at S1 after `at` entries that saw `dots` dots.
-    fn read(reference_machine: &mut ReferenceMachine<KeyValue>, at: u64, dots: usize) -> Option<bool> {
+    fn read(reference_machine: &mut ReferenceMachine, at: u64, dots: usize) -> Option<bool> {
         let call = ProposalId::new(1);
         reference_machine.record_read(call, Bytes::from("x"));
         let read = ClientAnswer::Read {
@@ -595,7 +596,7 @@ mod tests {
 
     #[test]
     fn answers_are_compared_with_the_state_that_they_saw() {
-        let mut reference_machine = ReferenceMachine::<KeyValue>::new();
+        let mut reference_machine = ReferenceMachine::new(MachineVtable::key_value());
         for at in 1..=5 {
             let answer = ".".repeat(usize::try_from(at).unwrap());
             let comparison = compare(&mut reference_machine, &applied(at, &answer)).unwrap();
@@ -628,7 +629,7 @@ mod tests {
 
     #[test]
     fn old_entries_are_forgotten_and_no_longer_checked() {
-        let mut reference_machine = ReferenceMachine::<KeyValue>::new();
+        let mut reference_machine = ReferenceMachine::new(MachineVtable::key_value());
         let most = u64::try_from(5 * ENTRIES_KEPT).unwrap();
         for at in 1..=most {
             let payload = Payload::Command(Bytes::from("x=1"));

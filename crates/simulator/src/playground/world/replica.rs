@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use raft_consensus::types::{LogIndex, LogIndexMap, Payload, Snapshot};
-use raft_server::machine::{Inspect, SerialCheck, Sessions, StateMachine};
+use raft_server::machine::{SerialCheck, Sessions, StateMachine};
 use raft_server::node::snapshot;
+
+use crate::playground::any_machine::AnyMachine;
+use crate::playground::machine_vtable::MachineVtable;
 
 /// Maximum number of states that are kept. Snapshots before the first one can't be checked.
 const STATES_KEPT: usize = 256;
@@ -18,6 +21,7 @@ const SNAPSHOT_ATTEMPTS: u32 = 32;
 /// Committed entries, and some of the states to which they led.
 #[derive(Clone)]
 pub(super) struct SnapshotReplayChecker {
+    vtable: &'static MachineVtable,
     /// Payloads of committed entries by index, as far as they were seen.
     payloads: LogIndexMap<Payload>,
     /// Data of correct snapshots by their last index. A replay starts from the latest one before
@@ -31,8 +35,9 @@ impl SnapshotReplayChecker {
         self.payloads.copied()
     }
 
-    pub(super) fn new() -> Self {
+    pub(super) fn new(vtable: &'static MachineVtable) -> Self {
         Self {
+            vtable,
             payloads: LogIndexMap::new(),
             states: BTreeMap::new(),
         }
@@ -57,12 +62,9 @@ impl SnapshotReplayChecker {
 
     /// Returns the data that a snapshot through `index` must contain, or `None` if earlier entries
     /// were not seen.
-    pub(super) fn replay_snapshot_data_through<M: StateMachine + Default>(
-        &mut self,
-        index: LogIndex,
-    ) -> Option<Bytes> {
+    pub(super) fn replay_snapshot_data_through(&mut self, index: LogIndex) -> Option<Bytes> {
         // Begin at the latest known state up to `index`, or else at the empty state.
-        let mut machine = Sessions::around(M::default());
+        let mut machine = Sessions::around(self.vtable.create_machine());
         let mut next = LogIndex::GENESIS.next();
         if let Some((&base_index, data)) = self.states.range(..=index).next_back() {
             if base_index == index {
@@ -83,15 +85,22 @@ impl SnapshotReplayChecker {
         Some(data)
     }
 
+    pub(super) fn take_snapshot_of_empty_state(&self) -> Option<Bytes> {
+        take_snapshot(
+            &mut Sessions::around(self.vtable.create_machine()),
+            LogIndex::GENESIS,
+        )
+    }
+
     /// Returns a snapshot with the bytes of the replay if both contain the same state. The checks
     /// compare bytes, but some state machines have several representations of a state.
-    pub(super) fn normalize_snapshot_bytes<M: Inspect + Default>(&self, snapshot: &Snapshot) -> Snapshot {
+    pub(super) fn normalize_snapshot_bytes(&self, snapshot: &Snapshot) -> Snapshot {
         let mut snapshot = snapshot.clone();
         let index = snapshot.last.index;
         if let Some(expected) = self.states.get(&index)
             && snapshot.data != expected[..]
             && let Ok(actual) = snapshot.data.read_all()
-            && is_same_state::<M>(index, &actual, expected)
+            && is_same_state(self.vtable, index, &actual, expected)
         {
             snapshot.data = expected.clone().into();
         }
@@ -113,13 +122,7 @@ impl SnapshotReplayChecker {
     }
 }
 
-fn restore_machine<M: StateMachine + Default>(data: &Bytes) -> Option<Sessions<M>> {
-    let mut machine = Sessions::around(M::default());
-    snapshot::restore(&mut machine, &data.clone().into()).ok()?;
-    Some(machine)
-}
-
-fn take_snapshot<M: StateMachine>(machine: &mut Sessions<M>, index: LogIndex) -> Option<Bytes> {
+fn take_snapshot(machine: &mut Sessions<AnyMachine>, index: LogIndex) -> Option<Bytes> {
     machine.machine_mut().perform_snapshot(index).wait().ok()?;
     let state = machine.machine().snapshot()?.into_bytes().ok()?;
     Some(snapshot::encode(machine.table(), &state))
@@ -127,18 +130,19 @@ fn take_snapshot<M: StateMachine>(machine: &mut Sessions<M>, index: LogIndex) ->
 
 /// True if two snapshots with different bytes contain the same state, as far as it is visible. If
 /// the bytes depend only on the state, different bytes mean different states.
-fn is_same_state<M: Inspect + Default>(index: LogIndex, one: &Bytes, other: &Bytes) -> bool {
-    let (Some(first), Some(second)) = (restore_machine::<M>(one), restore_machine::<M>(other)) else {
+fn is_same_state(vtable: &'static MachineVtable, index: LogIndex, one: &Bytes, other: &Bytes) -> bool {
+    let restore_machine = |data: &Bytes| vtable.restore_sessions(&data.clone().into());
+    let (Some(first), Some(second)) = (restore_machine(one), restore_machine(other)) else {
         return false;
     };
 
-    let contents = |machine: &Sessions<M>| {
+    let contents = |machine: &Sessions<AnyMachine>| {
         let mut contents = machine.machine().contents();
         contents.sort_unstable();
         contents
     };
     let encodes_differently = |data: &Bytes| {
-        let again = restore_machine::<M>(data).and_then(|mut machine| take_snapshot(&mut machine, index));
+        let again = restore_machine(data).and_then(|mut machine| take_snapshot(&mut machine, index));
         again.is_some_and(|again| again != *data)
     };
 

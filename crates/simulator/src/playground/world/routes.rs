@@ -11,7 +11,6 @@ use raft_consensus::types::{
     Address, ClientRequest, Incarnation, JoinToken, LocalTime, MembershipChange, NodeId, NodeMap, ProposalId,
     Route, RouteNews, RouteVersion,
 };
-use raft_server::machine::Inspect;
 use raft_server::node::{ClientAnswer, KnownRoute, Routes};
 
 use super::super::cluster_view::Condition;
@@ -19,7 +18,7 @@ use super::super::host::{HostInput, HostRequest, HostResponse};
 use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::{Loss, TraceEvent};
 use super::super::settings::Span;
-use super::{EventQueueSlot, ScheduledEvent, SimulatedServerState, World};
+use super::{EventQueueSlot, ScheduledEvent, SimulatedServerState, Simulation};
 
 /// Range of the pause between two rounds of gossip. It is random, so that nodes don't gossip at the
 /// same time.
@@ -92,7 +91,7 @@ pub(super) fn gossip_pause(random: RandomSource, id: NodeId, gossips: u64) -> Du
     random.duration(RandomPurpose::GossipPause, &[id.number(), gossips], GOSSIP_PAUSE)
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Executes a round of gossip, and schedules the next one. A frozen node skips it.
     pub(super) fn run_gossip_round(&mut self, id: NodeId) {
         let server = self.server(id);
@@ -181,7 +180,7 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Joining servers.
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Makes a new server ask `seed` to join. Until the server has an ID, a token identifies it.
     pub(super) fn join_via(&mut self, seed: NodeId) {
         let id = self.new_proposal_id();

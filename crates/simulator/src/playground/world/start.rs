@@ -7,7 +7,6 @@ use std::path::PathBuf;
 
 use raft_consensus::RoleName;
 use raft_consensus::types::{Configuration, Incarnation, LocalTime, NodeId, ProposalId, Term, VirtualTime};
-use raft_server::machine::Inspect;
 use raft_server::node::{Node, NodeSettings, Routes, StartError, first_nodes};
 use raft_server::storage::real::DirectoryError;
 use raft_server::storage::simulated::SimulatedDisk;
@@ -31,7 +30,7 @@ use super::routes::{address_of, build_initial_routes};
 use super::server_files::{
     create_unreadable_disk, describe_unusable_files, load_disk_and_mirror, write_log_files,
 };
-use super::{Clients, Requests, SimulatedServerState, World};
+use super::{Clients, Requests, SimulatedServerState, Simulation};
 
 /// Maximum clock drift that leases allow for, in parts per million.
 const DRIFT_PPM: u32 = 100_000;
@@ -96,28 +95,18 @@ pub(crate) enum DamagedServerPolicy {
     LeaveDown,
 }
 
-impl<M: Inspect + Default> World<M> {
-    /// Creates a world and starts all nodes, with empty disks or from the data directory.
-    #[inline(never)]
-    pub fn new(options: WorldOptions) -> Result<Self, WorldError> {
-        Self::with_programs(options, BTreeMap::new())
-    }
-
-    /// Like [`new`](Self::new), with programs in the place of some nodes.
-    #[inline(never)]
-    pub fn with_programs(
+impl Simulation {
+    /// Like [`World::with_programs`](crate::playground::World::with_programs), for the state machine `vtable`.
+    /// A data folder must be for that machine. A server whose files are damaged or missing is down.
+    #[doc(hidden)]
+    pub fn begin(
+        vtable: &'static MachineVtable,
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> Result<Self, WorldError> {
-        Self::start_with_programs(
-            MachineVtable::key_value(),
-            options,
-            programs,
-            DamagedServerPolicy::Refuse,
-        )
+        Self::start_with_programs(vtable, options, programs, DamagedServerPolicy::LeaveDown)
     }
 
-    #[inline(never)]
     pub(crate) fn start_with_programs(
         vtable: &'static MachineVtable,
         options: WorldOptions,
@@ -138,15 +127,14 @@ impl<M: Inspect + Default> World<M> {
 
         let (data_dir, cluster) = match data_dir {
             Some(path) => {
-                let (folder, cluster) = DataDir::open_for_cluster(vtable, &path, nodes)?;
+                let (folder, cluster) = DataDir::open_for_cluster(vtable.for_data_folder(), &path, nodes)?;
                 (Some(folder), cluster)
             }
             None => (None, StoredCluster::new(nodes)),
         };
 
         let configuration = Configuration::of_voters(first_nodes(cluster.founders));
-        let mut world = Self::empty(RandomSource::new(seed), settings, configuration, host);
-        world.machine_vtable = vtable;
+        let mut world = Self::empty(vtable, RandomSource::new(seed), settings, configuration, host);
         let mut damage = world.load_servers(data_dir.as_ref(), &cluster)?;
         world.add_programs(programs);
         world.start_loaded_servers(&mut damage);
@@ -311,6 +299,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns a world without nodes.
     pub(super) fn empty(
+        vtable: &'static MachineVtable,
         random: RandomSource,
         settings: Settings,
         configuration: Configuration,
@@ -321,8 +310,8 @@ impl<M: Inspect + Default> World<M> {
             carried_out: 0,
             random,
             settings,
-            checks: SafetyChecks::new(&configuration),
-            reference_machine: ReferenceMachine::new(),
+            checks: SafetyChecks::new(vtable, &configuration),
+            reference_machine: ReferenceMachine::new(vtable),
             calls: None,
             audit: None,
             configuration,
@@ -344,7 +333,7 @@ impl<M: Inspect + Default> World<M> {
             mirror_errors: Vec::new(),
             data_dir: None,
             unfinished_move: None,
-            machine_vtable: MachineVtable::key_value(),
+            machine_vtable: vtable,
             replay: None,
         }
     }
@@ -383,7 +372,8 @@ impl<M: Inspect + Default> World<M> {
         // `Node::start` consumes the disk, even if it fails.
         let original_disk = disk.clone();
         settings.routes = routes;
-        let (node, effects, torn_tail) = match Node::<M, _>::start(settings.clone(), disk, M::default()) {
+        let machine = self.machine_vtable.create_machine();
+        let (node, effects, torn_tail) = match Node::start(settings.clone(), disk, machine) {
             Ok(started) => started,
             Err(error) => {
                 let server = self.server(id);
@@ -403,7 +393,7 @@ impl<M: Inspect + Default> World<M> {
         let last = state.persistent.log.last_position();
         // A node that has just started knows only its snapshot to be committed.
         let snapshot_index = state.volatile.commit;
-        self.checks.on_started::<M>(id, &state.persistent);
+        self.checks.on_started(id, &state.persistent);
         self.reference_machine
             .catch_up_with_node(&state.persistent, state.volatile.applied);
         if let Some(finding) = self.reference_machine.check_restarts(id) {
@@ -433,17 +423,6 @@ impl<M: Inspect + Default> World<M> {
         self.process_effects(id, &mut step_effects);
         self.begin_gossip(id);
         Ok(())
-    }
-
-    /// Like [`World::with_programs`], for the state machine `vtable`. A data folder must be for that machine.
-    /// A server whose files are damaged or missing is down.
-    #[doc(hidden)]
-    pub fn begin_with_vtable(
-        vtable: &'static MachineVtable,
-        options: WorldOptions,
-        programs: BTreeMap<NodeId, Box<dyn Program>>,
-    ) -> Result<Self, WorldError> {
-        World::start_with_programs(vtable, options, programs, DamagedServerPolicy::LeaveDown)
     }
 }
 

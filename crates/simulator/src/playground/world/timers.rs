@@ -4,15 +4,14 @@ use std::time::Duration;
 
 use raft_consensus::TimerChange;
 use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
-use raft_server::machine::Inspect;
 
 use super::super::clock::Clock;
 use super::super::cluster_view::Condition;
 use super::super::host::HostInput;
 use super::super::record::Timer;
-use super::{RunningTimer, ScheduledEvent, World, image};
+use super::{RunningTimer, ScheduledEvent, Simulation, image};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     pub(super) fn apply_timer_changes(
         &mut self,
         id: NodeId,

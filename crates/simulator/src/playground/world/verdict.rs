@@ -7,10 +7,9 @@ use std::hash::{Hash, Hasher};
 
 use linearizability::{Verdict, judge};
 use raft_consensus::types::{LogIndex, NodeId, ProposalId};
-use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
-use super::World;
+use super::Simulation;
 use crate::check::Property;
 use crate::playground::clients::SEARCH_LIMITS;
 use crate::playground::history::build_history_of_right_answers;
@@ -52,7 +51,7 @@ impl Hash for AnswerVerdict {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Passes an answer to the checks and to the recorded requests, and returns its verdict.
     pub(super) fn judge_answer(
         &mut self,
@@ -131,7 +130,9 @@ impl<M: Inspect + Default> World<M> {
         }
 
         // The search knows only the key-value store, which has no name.
-        if M::machine_name().is_some() || calls.calls.len() + calls.earlier.len() > SEARCHED_REQUESTS {
+        if self.machine_vtable.is_custom_machine()
+            || calls.calls.len() + calls.earlier.len() > SEARCHED_REQUESTS
+        {
             return AnswerVerdict::Unchecked;
         }
         match judge(&build_history_of_right_answers(calls), SEARCH_LIMITS).verdict() {

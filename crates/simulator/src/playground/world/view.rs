@@ -2,7 +2,7 @@
 
 use raft_consensus::Persistent;
 use raft_consensus::types::{LocalTime, LogIndex, NodeId};
-use raft_server::machine::{Inspect, SessionTable};
+use raft_server::machine::SessionTable;
 use raft_server::node;
 use raft_server::storage::wal::LOST;
 
@@ -13,16 +13,15 @@ use super::super::disk_writes::{DiskRecords, LISTED};
 use super::super::host::{HostRequest, HostResponse};
 use super::super::record::Timer;
 use super::super::recording::Unknown;
-use super::{SimulatedServerState, World};
+use super::{SimulatedServerState, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns the visible state of the world.
     pub fn snapshot(&mut self) -> ClusterView {
         self.collect_view(|| HostRequest::Inspect)
     }
 
     /// `inspection` returns the request for each running server.
-    #[inline(never)]
     pub(super) fn collect_view(&mut self, inspection: fn() -> HostRequest) -> ClusterView {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let nodes: Vec<NodeView> = ids.iter().map(|&id| self.node_view(id, inspection())).collect();
@@ -122,7 +121,7 @@ impl<M: Inspect + Default> World<M> {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Returns the first entry that a power failure would lose, if it would lose any.
     pub(super) fn first_unsynced(&mut self, id: NodeId) -> Option<LogIndex> {
         match self.host.call(id, HostRequest::InspectWithoutContents) {
@@ -134,7 +133,6 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the writes on a node's disk, or `None` if the node does not exist.
-    #[inline(never)]
     pub fn disk_records(&mut self, id: NodeId) -> Option<DiskRecords> {
         let mut records = self.list_disk_writes(id)?;
         if !self.host.is_program(id) {

@@ -1,7 +1,7 @@
 //! A teacher edits a task after students have solved it.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::playground::{Command, TRACE_VERSION, TimedCommand};
+use raft_simulator::playground::{Command, Simulation, TRACE_VERSION, TimedCommand};
 
 use super::*;
 
@@ -26,7 +26,13 @@ fn build_solution_file(student: &str, letter: &str) -> String {
     let at = VirtualTime::default();
     let command = Command::Crash(NodeId::new(number.parse().unwrap()));
 
-    let mut world = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None).unwrap();
+    let mut world = Simulation::restore(
+        MachineVtable::key_value(),
+        task.start.image.clone(),
+        HostKind::Inline,
+        None,
+    )
+    .unwrap();
     world.command(command.clone()).unwrap();
 
     let script = Script {

@@ -3,7 +3,6 @@
 //! To *settle* is to let time run until the commands so far have had their effect.
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
@@ -41,7 +40,7 @@ struct CommandBlockState {
     pending_view_commands: Vec<String>,
 }
 
-impl<M: Inspect + Default> LectureCompiler<'_, M> {
+impl LectureCompiler<'_> {
     /// Executes the body of a block, and reports its mistakes.
     ///
     /// Returns the server whose answer the last line has waited for, if any.

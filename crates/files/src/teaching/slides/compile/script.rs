@@ -4,11 +4,10 @@
 //! So the caller starts the cluster, between parsing and playing.
 
 use raft_consensus::types::VirtualTime;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
+use super::LectureCompiler;
 use super::block::{ClusterSetup, ParsedCommandBlock, ScriptStatement, ScriptStatements};
-use super::{LectureClusterState, LectureCompiler};
 use crate::language::LineReading;
 use crate::rehearsal::{Rehearsal, RunSegment};
 use crate::teaching::homework::referee::TaskLimitEnforcer;
@@ -160,12 +159,9 @@ impl ParsedCommandScript {
     }
 
     /// Plays the lines after the header on `rehearsal`, like a command block between two slides.
-    pub fn play<M: Inspect + Default>(
-        self,
-        rehearsal: Rehearsal<M>,
-        host: &dyn LectureCompileHost,
-    ) -> PlayedScript {
-        let mut compiler = new_script_compiler(self.findings, host).with_rehearsal(rehearsal);
+    pub fn play(self, rehearsal: Rehearsal, host: &dyn LectureCompileHost) -> PlayedScript {
+        let mut compiler = new_script_compiler(self.findings, host);
+        compiler.cluster.rehearsal = rehearsal;
         compiler.limit_enforcer = self.limit_enforcer;
 
         // The compiler borrows the source lines, but consumes the statements.
@@ -200,29 +196,4 @@ fn new_script_compiler(findings: Vec<AuthorFinding>, host: &dyn LectureCompileHo
         ..CompiledLecture::default()
     };
     LectureCompiler::new(lecture, LineReading::Current, host)
-}
-
-impl<'a> LectureCompiler<'a> {
-    /// Returns a compiler that executes its commands on `rehearsal`, which can have any state
-    /// machine. It can't build slides.
-    fn with_rehearsal<M>(self, rehearsal: Rehearsal<M>) -> LectureCompiler<'a, M> {
-        LectureCompiler {
-            cluster: LectureClusterState {
-                rehearsal,
-                recipe: self.cluster.recipe,
-                initial_state: self.cluster.initial_state,
-                is_story: self.cluster.is_story,
-                has_failed_wait: self.cluster.has_failed_wait,
-                lines_hash: self.cluster.lines_hash,
-            },
-            host: self.host,
-            reading: self.reading,
-            ambiguous_lines: self.ambiguous_lines,
-            lecture: self.lecture,
-            draft: self.draft,
-            view_commands: self.view_commands,
-            view_requests: self.view_requests,
-            limit_enforcer: self.limit_enforcer,
-        }
-    }
 }

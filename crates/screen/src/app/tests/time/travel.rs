@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_simulator::playground::{Command, StoryLine};
+use raft_simulator::playground::{Command, MachineVtable, Simulation, StoryLine};
 
 use crate::app::tests::{current_line_index, current_time, leader_id, render_screen, trace_hash};
 use crate::cluster::progress::Watcher;
@@ -454,13 +454,13 @@ fn stopping_a_comparison_leaves_the_session_unchanged() {
 #[ignore = "slow; ./check runs it"]
 fn a_frame_does_not_wait_for_a_busy_cluster() {
     let save = raft_play_files::save::parse("(nodes: 5, settings: (heartbeat_ms: 0.001))", "busy").unwrap();
-    let world = raft_simulator::playground::World::restore(
+    let world = Simulation::restore(
+        MachineVtable::key_value(),
         save.image,
         raft_simulator::playground::HostKind::Inline,
         None,
     );
-    let world =
-        crate::cluster::simulated::NarratedWorld::<raft_server::machine::KeyValue>::from_here(world.unwrap());
+    let world = crate::cluster::simulated::NarratedWorld::from_here(world.unwrap());
     let mut session = RewindableCluster::new(world);
     // This clock advances by a millisecond each time that it is read.
     let clock = crate::cluster::clock::Clock(|| {

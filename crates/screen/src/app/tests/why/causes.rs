@@ -9,7 +9,9 @@ use raft_server::machine::KeyValue;
 use raft_simulator::explain::story::{RequestStatus, RowContent, RowEventKind};
 use raft_simulator::explain::{RequestContent, StoryEvent};
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{ClusterView, Record, Rewind as _, TimedCommand, TraceEvent, World};
+use raft_simulator::playground::{
+    ClusterView, Record, Rewind as _, Simulation, TimedCommand, TraceEvent, World,
+};
 
 use crate::app::tests::story::outcomes::actions::action;
 use crate::cluster::session::Playable as _;
@@ -68,7 +70,9 @@ impl Run {
 
     /// Replays the whole run without a narrator, and returns the simulator's trace.
     fn record_trace(&self) -> Vec<Record> {
-        let mut world = World::<KeyValue>::new(world_options(self.nodes, self.seed)).unwrap();
+        let mut world = World::<KeyValue>::new(world_options(self.nodes, self.seed))
+            .map(Simulation::from)
+            .unwrap();
         for timed in &self.commands {
             world.run_into(timed.at, timed.after);
             world.command(timed.command.clone()).unwrap();

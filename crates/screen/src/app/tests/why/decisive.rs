@@ -9,12 +9,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_server::machine::KeyValue;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::RequestStatus;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    Command, DiskSettings, HostKind, LinkSettings, Span, TraceEvent, World, WorldImage,
+    Command, DiskSettings, HostKind, LinkSettings, MachineVtable, Simulation, Span, TraceEvent, WorldImage,
 };
 
 use crate::app::tests::{propose_command, story_row_texts};
@@ -135,7 +134,8 @@ impl Case {
     fn is_write_stuck(&self, subset: FaultSet, seed_offset: u64) -> bool {
         let mut image = self.start.clone();
         image.seed += seed_offset;
-        let mut world = World::<KeyValue>::restore(image, HostKind::Inline, None).unwrap();
+        let mut world =
+            Simulation::restore(MachineVtable::key_value(), image, HostKind::Inline, None).unwrap();
         for (index, fault) in self.faults.iter().enumerate() {
             if subset & (1 << index) != 0 {
                 // A fault can be impossible, such as the second crash of a server.

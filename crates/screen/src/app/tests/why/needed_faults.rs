@@ -12,11 +12,11 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::save::{shipped, shipped_names};
 use raft_play_files::teaching::without;
 use raft_play_files::teaching::without::Harm;
-use raft_server::machine::KeyValue;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::RowContent;
 use raft_simulator::playground::{
-    ClusterView, Command, DiskSettings, HostKind, Rewind as _, TimedCommand, World, WorldImage,
+    ClusterView, Command, DiskSettings, HostKind, MachineVtable, Rewind as _, Simulation, TimedCommand,
+    WorldImage,
 };
 
 use crate::app::tests::{format_explanation, run_script};
@@ -70,7 +70,13 @@ impl Run {
         repair: Option<&Command>,
         left_out: &[usize],
     ) -> (Story, ClusterView) {
-        let world = World::<KeyValue>::restore(self.start.clone(), HostKind::Inline, None).unwrap();
+        let world = Simulation::restore(
+            MachineVtable::key_value(),
+            self.start.clone(),
+            HostKind::Inline,
+            None,
+        )
+        .unwrap();
         let mut world = NarratedWorld::from_here(world);
         if let Some(repair) = repair {
             world.command(repair.clone()).unwrap();
@@ -144,7 +150,13 @@ impl Run {
 
     /// Returns a command that restores each rule that is off at the start, with the name of that rule.
     fn list_initial_repairs(&self) -> Vec<(Command, &'static str)> {
-        let mut world = World::<KeyValue>::restore(self.start.clone(), HostKind::Inline, None).unwrap();
+        let mut world = Simulation::restore(
+            MachineVtable::key_value(),
+            self.start.clone(),
+            HostKind::Inline,
+            None,
+        )
+        .unwrap();
         let cluster = world.snapshot();
 
         let broken_rules = cluster.settings.rules.broken();

@@ -130,7 +130,7 @@ fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     };
     let mut world = World::<KeyValue>::new(options).unwrap();
     let end = VirtualTime::from_nanos(20_000_000_000);
-    let mut diagram = Spacetime::with_vtable_and_names::<KeyValue>(
+    let mut diagram = Spacetime::with_vtable_and_names(
         &world.snapshot(),
         world.now(),
         end,

@@ -4,16 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use raft_server::storage::simulated::FileContent;
 use raft_server::storage::wal::is_log_file;
 
 use crate::playground::clock::Clock;
 use crate::playground::cluster_view::{Condition, MessageId, Whereabouts};
 use crate::playground::command::{Command, CommandError, milliseconds};
+use crate::playground::machine_vtable::MachineVtable;
 use crate::playground::network::MessageInFlight;
 use crate::playground::settings::{LinkSettings, Span};
-use crate::playground::world::World;
+use crate::playground::world::Simulation;
 use crate::playground::world::start::NODES_MAX;
 
 /// Maximum length of a proposed command, in bytes.
@@ -22,21 +22,21 @@ const COMMAND_BYTES_LIMIT: usize = 1 << 16;
 /// Upper bound of serial numbers, exclusive.
 const SERIAL_LIMIT: u64 = 1 << 62;
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Checks that a resolved command can be executed now.
     #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     pub(super) fn check(&self, command: &Command) -> Result<(), CommandError> {
         self.check_programs_support_command(command)?;
         match command {
             Command::Propose { to: None, command } => {
-                check_command_text::<M>(command)?;
+                check_command_text(self.machine_vtable, command)?;
                 self.leader().map(|_| ()).ok_or(CommandError::NoLeader)
             }
             Command::Propose {
                 to: Some(id),
                 command,
             } => {
-                check_command_text::<M>(command)?;
+                check_command_text(self.machine_vtable, command)?;
                 self.check_running(*id)
             }
             Command::OpenSession { to, timeout_ms } => {
@@ -50,7 +50,7 @@ impl<M: Inspect + Default> World<M> {
             Command::ProposeIn {
                 to, serial, command, ..
             } => {
-                check_command_text::<M>(command)?;
+                check_command_text(self.machine_vtable, command)?;
                 check_setting(
                     serial.is_none_or(|serial| (1..SERIAL_LIMIT).contains(&serial.number())),
                     "serial numbers begin at 1",
@@ -180,7 +180,7 @@ impl<M: Inspect + Default> World<M> {
                 load.check().map_err(CommandError::Setting)?;
                 load.at.map_or(Ok(()), |node| self.check_exists(node))?;
                 check_setting(
-                    M::sample_query(0).is_some() && M::sample_command(0, 1).is_some(),
+                    self.machine_vtable.has_samples(),
                     "this state machine has no commands and questions of its own to offer: its clients are people",
                 )
             }
@@ -203,7 +203,6 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the reason why a command can't be executed at any time: it names a server that does not
     /// exist, or a value is out of range. Everything else depends on the moment.
-    #[inline(never)]
     pub fn never_possible(&self, command: &Command) -> Option<CommandError> {
         // Without a leader, only a command that names the leader fails to resolve. Check it with S1 as leader.
         let names_leader = command.clone().resolve_leader(None).is_err();
@@ -372,10 +371,10 @@ fn check_length(command: &str) -> Result<(), CommandError> {
     )
 }
 
-fn check_command_text<M: Inspect>(command: &str) -> Result<(), CommandError> {
+fn check_command_text(vtable: &MachineVtable, command: &str) -> Result<(), CommandError> {
     check_length(command)?;
     check_setting(
-        M::parse_command(command).is_ok(),
+        (vtable.parse_command)(command).is_ok(),
         "the state machine does not know this command",
     )
 }

@@ -1,11 +1,10 @@
 //! Commands that execute a scheduled event now instead of later.
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 
-use crate::playground::world::{PendingSnapshot, World};
+use crate::playground::world::{PendingSnapshot, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Completes a node's oldest pending write. A disk completes writes in order.
     pub(super) fn finish_write_now(&mut self, id: NodeId) {
         let syncs = &self.server(id).syncs;

@@ -3,15 +3,14 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 
 use crate::playground::cluster_view::MessageId;
 use crate::playground::network::MessageInFlight;
 use crate::playground::record::{Loss, TraceEvent};
 use crate::playground::settings::LinkSettings;
-use crate::playground::world::World;
+use crate::playground::world::Simulation;
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Partitions the network into `groups`. A node that is in no group is isolated.
     pub(super) fn partition_network(&mut self, groups: Vec<Vec<NodeId>>) {
         let mut partition: Vec<BTreeSet<NodeId>> = groups

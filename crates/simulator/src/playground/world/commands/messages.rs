@@ -4,14 +4,12 @@
 //! overtake it. Its remaining travel time is kept until it is released. If its link is blocked
 //! then, it is lost. None of these commands changes the arrival time of another message.
 
-use raft_server::machine::Inspect;
-
 use crate::playground::cluster_view::{MessageId, Whereabouts};
 use crate::playground::network::MessageInFlight;
 use crate::playground::record::{Handling, Loss, TraceEvent};
-use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, World};
+use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     pub(super) fn drop_message(&mut self, id: MessageId) {
         self.cancel_delivery(id);
         self.lose_message(id, Loss::ByHand);

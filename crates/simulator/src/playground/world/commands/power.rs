@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use raft_consensus::RoleName;
 use raft_consensus::types::{ClientRequest, LogIndex, NodeId, VirtualTime, WriteSequence};
-use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 use raft_server::storage::simulated::FileContent;
 
@@ -14,7 +13,7 @@ use crate::playground::record::{Loss, Stop, TraceEvent};
 use crate::playground::settings::DiskFault;
 use crate::playground::world::server_files::create_disk_with_files;
 use crate::playground::world::{
-    EventQueueSlot, FrozenNodeEvent, PendingSnapshot, ScheduledEvent, SimulatedServerState, World,
+    EventQueueSlot, FrozenNodeEvent, PendingSnapshot, ScheduledEvent, SimulatedServerState, Simulation,
 };
 
 /// Effect of a power failure on unsynced writes.
@@ -44,7 +43,7 @@ impl SimulatedServerState {
     }
 }
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     pub(super) fn crash(&mut self, id: NodeId) {
         self.stop_node(id, |unsynced_from| Stop::Crash { unsynced_from });
     }

@@ -3,15 +3,14 @@
 use bytes::Bytes;
 use raft_consensus::ReadWay;
 use raft_consensus::types::{ClientRequest, MembershipChange, NodeId, ProposalId, SerialNumber, SessionId};
-use raft_server::machine::Inspect;
 
 use crate::playground::cluster_view::Condition;
 use crate::playground::command::Command;
 use crate::playground::host::HostInput;
 use crate::playground::world::calls::SessionlessRequest;
-use crate::playground::world::{Asked, FrozenNodeEvent, World};
+use crate::playground::world::{Asked, FrozenNodeEvent, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Assigns the ID of a new client request, and counts the request.
     pub(in crate::playground::world) fn new_proposal_id(&mut self) -> ProposalId {
         let id = self.next_proposal;

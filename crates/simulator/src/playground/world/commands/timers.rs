@@ -1,12 +1,11 @@
 //! Commands that make election timers expire, or change them.
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 
 use crate::playground::record::Timer;
-use crate::playground::world::{EventQueueSlot, World};
+use crate::playground::world::{EventQueueSlot, Simulation};
 
-impl<M: Inspect + Default> World<M> {
+impl Simulation {
     /// Makes the timer of a node's current role expire.
     pub(super) fn fire_timer_now(&mut self, id: NodeId) {
         let timer = Timer::of(self.server(id).role);

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use raft_server::machine::Inspect;
+use crate::playground::any_machine::AnyMachine;
 
 /// The number of characters that are shown of each side.
 const CHARACTERS_SHOWN: usize = 60;
 /// The number of equal characters before a difference in a long text.
 const CONTEXT_CHARACTERS: usize = 20;
 
-/// A state as pairs of names and values: [`Inspect::contents`].
+/// A state as pairs of names and values: [`Inspect::contents`](raft_server::machine::Inspect::contents).
 pub type StateContents = Vec<(String, String)>;
 
 /// Two states or two answers.
@@ -47,19 +47,20 @@ impl StateDifference {
     }
 
     /// Compares the answers that two copies have given.
-    pub(super) fn compare_answers<M: Inspect>(copies: [(&M, &[u8]); 2]) -> Result<(), Self> {
-        let [(_, answer), (_, other_answer)] = copies;
+    pub(super) fn compare_answers(copies: [(&AnyMachine, &[u8]); 2]) -> Result<(), Self> {
+        let [(first, answer), (_, other_answer)] = copies;
         if answer == other_answer {
             return Ok(());
         }
 
-        let with_answer = |(machine, answer): (&M, &[u8])| {
+        let describe_answer = first.vtable().describe_answer;
+        let with_answer = |(machine, answer): (&AnyMachine, &[u8])| {
             let mut contents = machine.contents();
-            contents.insert(0, ("the answer".to_owned(), M::describe_answer(answer)));
+            contents.insert(0, ("the answer".to_owned(), describe_answer(answer)));
             contents
         };
         Err(Self {
-            texts: copies.map(|(_, answer)| format!("the answer {}", M::describe_answer(answer))),
+            texts: copies.map(|(_, answer)| format!("the answer {}", describe_answer(answer))),
             states: Box::new(copies.map(with_answer)),
         })
     }

@@ -4,7 +4,9 @@ use std::io;
 
 use bytes::Bytes;
 use raft_consensus::types::{ClusterTime, LogIndex, Payload};
-use raft_server::machine::{Inspect, StateMachine, advance_time, apply_command};
+use raft_server::machine::{StateMachine, advance_time, apply_command};
+
+use crate::playground::machine_vtable::MachineVtable;
 
 /// A command that a server executes, or an advance of the cluster's time.
 #[derive(Clone, Debug)]
@@ -28,9 +30,9 @@ impl StateMachineInputEntry {
 }
 
 /// Describes an entry without its session: `x=1`, `cluster time @3.0s`.
-pub(in crate::playground::world) fn describe<M: Inspect>(payload: &Payload) -> String {
+pub(in crate::playground::world) fn describe(vtable: &MachineVtable, payload: &Payload) -> String {
     match payload.command() {
-        Some(command) => M::describe(command),
-        None => format!("cluster time {}", payload.brief(M::describe)),
+        Some(command) => (vtable.describe)(command),
+        None => format!("cluster time {}", payload.brief(vtable.describe)),
     }
 }

@@ -8,11 +8,13 @@ use std::{fmt, fs, io};
 
 use bytes::Bytes;
 use raft_consensus::types::LogIndex;
-use raft_server::machine::Inspect;
+use raft_server::machine::StateMachine as _;
 use tempfile::TempDir;
 
 use super::difference::{StateContents, StateDifference};
 use super::{StateMachineInputEntry, StateMachineMistake, restore_machine, take_machine_snapshot};
+use crate::playground::any_machine::AnyMachine;
+use crate::playground::machine_vtable::MachineVtable;
 use crate::playground::panics::catch_panic;
 
 /// Number of restarts in one call of [`check_recovery`].
@@ -78,37 +80,38 @@ impl fmt::Display for FailedRestartScenario {
 }
 
 /// A state machine in a folder.
-struct MachineOnDisk<M> {
+struct MachineOnDisk {
     // This comes first, so that its files are closed before they are deleted.
-    machine: M,
+    machine: AnyMachine,
     folder: TempDir,
 }
 
-/// True if the state machine implements [`Inspect::open_in`].
+/// True if the state machine implements [`Inspect::open_in`](raft_server::machine::Inspect::open_in).
 ///
 /// This needs no temporary folder, which a state machine in memory must be able to do without.
-pub(super) fn has_disk<M: Inspect>() -> bool {
+pub(super) fn has_disk(vtable: &'static MachineVtable) -> bool {
     // No file can have this path. A state machine with a disk fails, or even panics.
-    let opened = catch_panic(|| M::open_in(Path::new("\0")).is_some());
+    let opened = catch_panic(|| vtable.open_machine_in(Path::new("\0")).is_some());
     opened.unwrap_or(true)
 }
 
 /// Crashes after each entry, and restarts with and without a snapshot. The snapshot can be older or newer
 /// than the state on disk. Returns the number of restarts, which is 0 if the state machine has no disk.
-pub(super) fn check_all_scenarios<M: Inspect + Default>(
+pub(super) fn check_all_scenarios(
+    vtable: &'static MachineVtable,
     entries: &[StateMachineInputEntry],
 ) -> Result<u64, StateMachineMistake> {
     let folder = match TempDir::new() {
         Ok(folder) => folder,
         // A state machine in memory must work without a temporary folder.
-        Err(_) if !has_disk::<M>() => return Ok(0),
+        Err(_) if !has_disk(vtable) => return Ok(0),
         Err(error) => return Err(error.into()),
     };
-    let Some(mut running) = MachineOnDisk::<M>::open(folder)? else {
+    let Some(mut running) = MachineOnDisk::open(vtable, folder)? else {
         return Ok(0);
     };
 
-    let (expected, middle_snapshot) = run_without_crash::<M>(entries)?;
+    let (expected, middle_snapshot) = run_without_crash(vtable, entries)?;
 
     // Keep what a crash would leave on the disk, before the first entry and after each one.
     let mut crash_states = vec![(LogIndex::GENESIS, running.open_copy()?)];
@@ -134,8 +137,8 @@ pub(super) fn check_all_scenarios<M: Inspect + Default>(
 
 /// Checks that a state machine invents no answer after a crash that left the entries through `stored` on its
 /// disk. `answers` has the answers from before the crash.
-fn check_stored_answers<M: Inspect>(
-    machine: &M,
+fn check_stored_answers(
+    machine: &AnyMachine,
     stored: LogIndex,
     answers: &[(&StateMachineInputEntry, Bytes)],
 ) -> Result<(), StateMachineMistake> {
@@ -158,10 +161,11 @@ fn check_stored_answers<M: Inspect>(
 
 /// Applies the entries to a new state machine. Returns its final state, and a snapshot at the middle entry
 /// unless the state machine refuses to take one.
-fn run_without_crash<M: Inspect + Default>(
+fn run_without_crash(
+    vtable: &'static MachineVtable,
     entries: &[StateMachineInputEntry],
 ) -> Result<(StateContents, Option<IndexedSnapshot>), StateMachineMistake> {
-    let mut machine = M::default();
+    let mut machine = vtable.create_machine();
     let mut snapshot = None;
     for (position, entry) in entries.iter().enumerate() {
         entry.apply_to(&mut machine)?;
@@ -175,14 +179,14 @@ fn run_without_crash<M: Inspect + Default>(
 
 /// Checks that a state machine recovers the `expected` state from a crash that left the entries through
 /// `stored` on its disk. `entries` must not be empty.
-fn check_recovery<M: Inspect + Default>(
-    crash_state: &MachineOnDisk<M>,
+fn check_recovery(
+    crash_state: &MachineOnDisk,
     stored: LogIndex,
     snapshot: Option<&IndexedSnapshot>,
     entries: &[StateMachineInputEntry],
     expected: &StateContents,
 ) -> Result<(), StateMachineMistake> {
-    let check_state = |machine: &M, next_step| {
+    let check_state = |machine: &AnyMachine, next_step| {
         let scenario = FailedRestartScenario {
             stored,
             snapshot: snapshot.map(|(last, _)| *last),
@@ -202,14 +206,15 @@ fn check_recovery<M: Inspect + Default>(
     // A snapshot of the recovered state must be complete.
     let last_index = entries[entries.len() - 1].index;
     if let Some(state) = take_machine_snapshot(&mut restarted_twice.machine, last_index)? {
-        check_state(&restore_machine(Some(&state))?, StepAfterRestart::OwnSnapshot)?;
+        let restored = restore_machine(crash_state.machine.vtable(), Some(&state))?;
+        check_state(&restored, StepAfterRestart::OwnSnapshot)?;
     }
     Ok(())
 }
 
-impl<M: Inspect> MachineOnDisk<M> {
-    fn open(folder: TempDir) -> io::Result<Option<Self>> {
-        let machine = M::open_in(folder.path()).transpose()?;
+impl MachineOnDisk {
+    fn open(vtable: &'static MachineVtable, folder: TempDir) -> io::Result<Option<Self>> {
+        let machine = vtable.open_machine_in(folder.path()).transpose()?;
         Ok(machine.map(|machine| Self { machine, folder }))
     }
 
@@ -217,7 +222,8 @@ impl<M: Inspect> MachineOnDisk<M> {
     fn open_copy(&self) -> io::Result<Self> {
         let folder = TempDir::new()?;
         copy_folder(self.folder.path(), folder.path())?;
-        Self::open(folder)?.ok_or_else(|| io::Error::other("`open_in` has returned `None` at a restart"))
+        Self::open(self.machine.vtable(), folder)?
+            .ok_or_else(|| io::Error::other("`open_in` has returned `None` at a restart"))
     }
 
     /// Recovers as a server does: restores the snapshot if it is newer than the state on disk, and then

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::playground::mirror::CHANGES_UNTIL_FAILURE;
-use crate::playground::{Command, HostKind, Settings, WorldImage, WorldOptions, stored_nodes};
+use crate::playground::{Command, HostKind, Settings, World, WorldImage, WorldOptions, stored_nodes};
 
 type Cluster = World<KeyValue>;
 

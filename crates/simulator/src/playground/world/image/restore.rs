@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 
 use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
-use raft_server::machine::Inspect;
 use raft_server::node;
 use raft_server::node::{NodeSettings, restore_node};
 use raft_server::storage::Syncing;
@@ -20,7 +19,7 @@ use super::super::super::trace::TraceBuffer;
 use super::super::start::node_settings;
 use super::super::{
     EventQueueSlot, FrozenNodeEvent, PendingSnapshot, RunningTimer, ScheduledEvent, SimulatedServerState,
-    World,
+    Simulation,
 };
 use super::validate::{check_pending_snapshot, check_pending_writes, check_timer};
 use super::{
@@ -28,28 +27,16 @@ use super::{
     WorldImage,
 };
 
-impl<M: Inspect + Default> World<M> {
-    /// Creates a world from an image. It mirrors its disks to `data_dir` if one is given.
-    ///
-    /// # Errors
-    ///
-    /// Describes the problem if the image is invalid. The data directory is then unchanged.
-    #[inline(never)]
-    pub fn restore(image: WorldImage, host: HostKind, data_dir: Option<PathBuf>) -> Result<Self, ImageError> {
-        Self::restore_with_vtable(MachineVtable::key_value(), image, host, data_dir)
-    }
-
-    /// Like [`World::restore`], for the state machine `vtable`. A data folder records that machine's name.
+impl Simulation {
+    /// Like [`World::restore`](crate::playground::World::restore), for the state machine `vtable`.
     #[doc(hidden)]
-    #[inline(never)]
-    pub fn restore_with_vtable(
+    pub fn restore(
         vtable: &'static MachineVtable,
         image: WorldImage,
         host: HostKind,
         data_dir: Option<PathBuf>,
     ) -> Result<Self, ImageError> {
-        let mut world = Self::from_image(image, host)?;
-        world.machine_vtable = vtable;
+        let mut world = Self::from_image(vtable, image, host)?;
         if let Some(path) = data_dir {
             world.mirror_to_vacant_folder(&path, Syncing::IfPossible)?;
         }
@@ -57,18 +44,24 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Validates an image and creates a world from it, without a data directory.
-    pub(in super::super) fn from_image(image: WorldImage, host: HostKind) -> Result<Self, ImageError> {
+    pub(in super::super) fn from_image(
+        vtable: &'static MachineVtable,
+        image: WorldImage,
+        host: HostKind,
+    ) -> Result<Self, ImageError> {
         image.validate()?;
-        Self::from_trusted_image(image, host)
+        Self::from_trusted_image(vtable, image, host)
     }
 
     /// Like [`from_image`](Self::from_image), but skips the validation of the image as a whole. For images
     /// that this program has just made.
     pub(in super::super) fn from_trusted_image(
+        vtable: &'static MachineVtable,
         image: WorldImage,
         host: HostKind,
     ) -> Result<Self, ImageError> {
         let mut world = Self::empty(
+            vtable,
             RandomSource::new(image.seed),
             image.settings.clone(),
             image.configuration(),
@@ -244,7 +237,7 @@ impl<M: Inspect + Default> World<M> {
 
         // The checks learn a node's state when it starts, so report a start and a stop.
         let persistent = node::recovered_state(settings, recovered);
-        self.checks.on_started::<M>(id, &persistent);
+        self.checks.on_started(id, &persistent);
         self.reference_machine
             .catch_up_with_node(&persistent, persistent.log.base().index);
         self.checks.on_stopped(id);
@@ -279,7 +272,7 @@ impl<M: Inspect + Default> World<M> {
             return Err(node_error("its clients began to wait in the future"));
         }
 
-        let node = restore_node::<M, _>(settings, disk, memory);
+        let node = restore_node(settings, disk, self.machine_vtable.create_machine(), memory);
         let node = node.map_err(|source| ImageError::Memory { node: id, source })?;
         let state = node.state();
         let times = state.validate_times(server.clock.at(self.now));
@@ -291,7 +284,7 @@ impl<M: Inspect + Default> World<M> {
         let backlog = frozen.as_deref().unwrap_or_default();
         check_pending_writes(state, &writes, backlog).map_err(node_error)?;
         check_pending_snapshot(node.taking(), snapshot_due, backlog).map_err(node_error)?;
-        self.checks.on_restored::<M>(id, state);
+        self.checks.on_restored(id, state);
         self.reference_machine
             .catch_up_with_node(&state.persistent, state.volatile.applied);
         server.term = state.persistent.metadata.term;

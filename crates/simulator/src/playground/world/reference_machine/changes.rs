@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use raft_consensus::types::{LogIndex, NodeId, Payload};
-use raft_server::machine::{Inspect, plain};
+use raft_server::machine::plain;
 
 use super::super::examiner::{StateContents, describe};
 use super::{MachineReplay, ReferenceMachine};
@@ -26,12 +26,12 @@ pub struct AppliedStateChange {
 }
 
 /// The replay for one node.
-pub(super) struct StateChangeReplay<M> {
-    replay: MachineReplay<M>,
+pub(super) struct StateChangeReplay {
+    replay: MachineReplay,
     change: Option<Arc<AppliedStateChange>>,
 }
 
-impl<M: Inspect + Default> ReferenceMachine<M> {
+impl ReferenceMachine {
     /// Returns the last change to the state of `node`, which has applied the entries through `applied`.
     /// Returns `None` if the node has applied no command since the first state that is known.
     pub(in crate::playground::world) fn last_change(
@@ -47,7 +47,8 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         // After a restart, a node begins again from its snapshot.
         let reusable = cached.filter(|cached| (self.base.index..=applied).contains(&cached.replay.applied));
         let mut tracker = reusable.or_else(|| {
-            MachineReplay::from_base(&self.base).map(|replay| StateChangeReplay { replay, change: None })
+            MachineReplay::from_base(self.vtable, &self.base)
+                .map(|replay| StateChangeReplay { replay, change: None })
         })?;
 
         // Apply the entries that the node has applied since the last call.
@@ -65,7 +66,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 }
 
-impl<M: Inspect + Default> StateChangeReplay<M> {
+impl StateChangeReplay {
     /// Applies the entries. The state is only listed from the last command on, because no earlier entry can
     /// be the last change.
     fn apply_and_track_change(&mut self, payloads: &[&Payload]) {
@@ -83,7 +84,7 @@ impl<M: Inspect + Default> StateChangeReplay<M> {
             if payload.command().is_some() || before != after {
                 self.change = Some(Arc::new(AppliedStateChange {
                     index: self.replay.applied,
-                    what: plain(&describe::<M>(payload)),
+                    what: plain(&describe(self.replay.machine.machine().vtable(), payload)),
                     before,
                     after,
                 }));
