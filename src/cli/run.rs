@@ -24,6 +24,7 @@ use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::possible;
 use raft_play_labs::programs::NamedProgram;
+use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{MachineVtable, ServerNames, Simulation, Spacetime};
 
@@ -457,8 +458,8 @@ fn write_animation(
     let mut world = NarratedWorld::new(copy.world, copy.narrator).followed_by(commands);
     world.set_labels(copy.scene.labels);
 
-    let contents =
-        animation::record(RewindableCluster::new(world), &shot, format).map_err(CliError::Usage)?;
+    let contents = animation::record(RewindableCluster::new(ClusterBackend::from(world)), &shot, format)
+        .map_err(CliError::Usage)?;
     super::outputs::write_output(OutputKind::Animation, path, &contents)?;
     Ok(())
 }

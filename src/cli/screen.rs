@@ -16,9 +16,9 @@ use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::app::line_runner::run_startup_lines;
 use raft_play_screen::app::start::new_observer_app;
 use raft_play_screen::app::{App, Repeat, Start};
+use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable;
-use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::{Speed, parse_speed};
 use raft_play_screen::hosts::event_loop::{CLOCK, ScreenError, ScreenOptions, play};
 use raft_play_screen::hosts::repl::{ReplOptions, run_repl};
@@ -247,7 +247,7 @@ fn run_app(
     let files = build_simulated_files(args, save_folders.clone(), replayed);
     let slots: Arc<dyn Slots> = Arc::new(save_folders);
     let mut app =
-        App::<NarratedWorld>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
+        App::<ClusterBackend>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
             .map_err(convert_open_error)?;
 
     // Apply the options to the opened cluster.
@@ -281,12 +281,12 @@ fn run_app(
     }
 
     let result = if plan.is_prompt {
-        let repl_options = ReplOptions::<NarratedWorld> {
+        let repl_options = ReplOptions {
             is_paused: is_paused_by_user,
             first_lines: &plan.do_lines,
             log: args.log_file.as_ref(),
             history: prompt_history,
-            report: |world, names| format_run_report_json(world.world_mut(), names),
+            report: format_run_report_json,
         };
         run_repl(&mut app, &repl_options)
     } else {
@@ -327,7 +327,7 @@ fn no_terminal_error(missing: Missing, headless_command: String) -> CliError {
 
 /// Mirrors the servers' disks to a temporary folder. Shows a warning if the folder could not be
 /// created or used.
-fn mirror_disks_or_warn(app: &mut App<NarratedWorld>, temp_dir: &io::Result<TempDir>) {
+fn mirror_disks_or_warn(app: &mut App<ClusterBackend>, temp_dir: &io::Result<TempDir>) {
     let result = match temp_dir {
         Ok(folder) => app.mirror_to_temporary(folder.path().to_owned()),
         Err(error) => Err(error.to_string()),
@@ -397,7 +397,7 @@ fn validate_opening(
 
     // Open it in an app that is dropped at once.
     let files = build_simulated_files(args, save_folders, None);
-    App::<NarratedWorld>::showing(opening, files, None, None, start_options).map_err(convert_open_error)?;
+    App::<ClusterBackend>::showing(opening, files, None, None, start_options).map_err(convert_open_error)?;
     Ok(())
 }
 

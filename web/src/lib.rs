@@ -68,8 +68,8 @@ use raft_play_files::teaching::quiz;
 use raft_play_files::teaching::slides::{SlideAddress, is_markdown_lecture, unpack_lecture};
 use raft_play_screen::app::host_calls::NoteJump;
 use raft_play_screen::app::{App, AppRequest, Start};
+use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::session::RewindableCluster;
-use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::export::picture::Ink;
 use raft_play_screen::input::key::{KeyCode, Modifiers};
@@ -194,7 +194,7 @@ const WORK_LIMIT: Duration = Duration::from_millis(12);
 /// Number of servers in a new cluster.
 const DEFAULT_NODE_COUNT: u64 = 5;
 
-type PageApp = App<NarratedWorld>;
+type PageApp = App<ClusterBackend>;
 
 /// The playground as a JavaScript class. The module documentation lists its methods.
 #[wasm_bindgen]
@@ -717,7 +717,7 @@ pub fn run_hash(scene: Option<String>, seed: u32, seconds: u32) -> Result<String
         },
     };
     let world = cluster_at(&origin).map_err(|error| error.to_string())?;
-    let mut session = RewindableCluster::new(world);
+    let mut session = RewindableCluster::new(ClusterBackend::from(world));
 
     let duration = Duration::from_secs(u64::from(seconds));
     let end = session.cluster().now.after(duration);

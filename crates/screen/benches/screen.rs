@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::SaveFolders;
 use raft_play_screen::app::{App, Start};
-use raft_play_screen::cluster::simulated::NarratedWorld;
+use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
@@ -23,7 +23,7 @@ use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
-type Playground = NarratedWorld;
+type Playground = ClusterBackend;
 
 const SIZE: Size = Size {
     width: 200,
@@ -94,7 +94,7 @@ fn measure_lecture_opening() {
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
-            App::<NarratedWorld>::showing(opening, files, None, None, Start::default())
+            App::<ClusterBackend>::showing(opening, files, None, None, Start::default())
                 .expect("the lecture plays");
             started.elapsed()
         };

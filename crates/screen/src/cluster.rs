@@ -1,5 +1,6 @@
 //! The cluster on the screen, and the position in its time.
 
+pub mod backend;
 pub mod clock;
 pub mod compare;
 pub mod filter;

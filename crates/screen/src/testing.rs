@@ -12,6 +12,7 @@ use raft_simulator::playground::{HostKind, Settings, Simulation, World, WorldOpt
 
 pub(crate) use self::store::MemoryStore;
 use crate::app::{App, Start};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::simulated::NarratedWorld;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::action::{Action, Place, Size};
@@ -22,7 +23,7 @@ use crate::store::simulated::SimulatedFiles;
 /// Wall-clock time between two frames.
 const FRAME_MILLIS: u64 = 33;
 
-pub(crate) type TestWorld = NarratedWorld;
+pub(crate) type TestWorld = ClusterBackend;
 
 /// Returns the options of an in-memory cluster with the default settings.
 pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
@@ -38,7 +39,7 @@ pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
 /// Creates a simulated cluster with a narrator, but without an application around it.
 pub(crate) fn new_world(nodes: u64, seed: u64) -> TestWorld {
     let world = World::<KeyValue>::new(world_options(nodes, seed)).map(Simulation::from);
-    NarratedWorld::from_the_start(world.expect("a world in memory starts"))
+    NarratedWorld::from_the_start(world.expect("a world in memory starts")).into()
 }
 
 /// The application under test and its files. The methods simulate a user's input.

@@ -118,11 +118,11 @@ impl<W: Playable> Workspace<W> {
 
     /// Replaces the current cluster with `opened`, and pauses. The caller must have saved the user's
     /// work. `continued_version` is the automatic save that the new cluster was opened from.
-    pub(crate) fn replace_cluster(&mut self, opened: OpenedCluster<W>, continued_version: Option<SaveHash>) {
+    pub(crate) fn replace_cluster(&mut self, opened: OpenedCluster, continued_version: Option<SaveHash>) {
         let OpenedCluster {
             world, title, notes, ..
         } = opened;
-        self.replace_session(world);
+        self.replace_session(world.into());
 
         self.last_proposed_number = 0;
         self.recovery = None;

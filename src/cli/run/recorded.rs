@@ -6,7 +6,6 @@ use std::process::ExitCode;
 
 use raft_play_files::recording;
 use raft_play_screen::cluster::observed::ObservedWorld;
-use raft_play_screen::cluster::session::Playable as _;
 use raft_simulator::explain::UnobservedLeader;
 use raft_simulator::playground::{Rewind as _, Weight};
 

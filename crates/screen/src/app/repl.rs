@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_play_files::language::format_redirected_request;
 use raft_play_files::save::Overwrite;
-use raft_simulator::playground::{Command, ServerNames};
+use raft_simulator::playground::{Command, ServerNames, Simulation};
 
 use self::printed::PrintedSoFar;
 pub use self::script_view::{ScriptView, ScriptViewReply};
@@ -29,7 +29,7 @@ use crate::state::action::{Action, TypedLine};
 use crate::state::view::{Overlay, Pace, Tab};
 
 /// A function that formats a cluster as one line of JSON.
-pub type JsonReportFn<W> = fn(&mut W, &ServerNames) -> String;
+pub type JsonReportFn = fn(&mut Simulation, &ServerNames) -> String;
 
 /// The answer to a line.
 #[derive(Debug, Default)]
@@ -45,7 +45,7 @@ pub struct ReplReply {
 /// A read-eval-print loop that drives an [`App`] with typed lines.
 pub struct Repl<'a, W: Playable> {
     runner: LineRunner<'a, W>,
-    format_json_report: JsonReportFn<W>,
+    format_json_report: JsonReportFn,
     /// True if time does not run by itself after a command.
     is_paused: bool,
     /// The output that has been collected for the next reply.
@@ -57,7 +57,7 @@ pub struct Repl<'a, W: Playable> {
 
 impl<'a, W: Playable> Repl<'a, W> {
     /// Creates the prompt. Nothing is printed before [`begin`](Self::begin).
-    pub fn new(app: &'a mut App<W>, is_paused: bool, format_json_report: JsonReportFn<W>) -> Self {
+    pub fn new(app: &'a mut App<W>, is_paused: bool, format_json_report: JsonReportFn) -> Self {
         app.workspace.toast_state.is_at_prompt = true;
         app.workspace.is_laid_out_by_host = true;
         app.workspace.view.pace = Pace::Paused;
@@ -524,8 +524,9 @@ impl<'a, W: Playable> Repl<'a, W> {
         match pane {
             PrintedPane::Json => {
                 let names = app.workspace.server_names().clone();
-                let json = (self.format_json_report)(app.workspace.session.world_mut(), &names);
-                out.push_verbatim(json);
+                if let Some(world) = app.workspace.session.world_mut().as_simulated() {
+                    out.push_verbatim((self.format_json_report)(world.world_mut(), &names));
+                }
             }
             PrintedPane::Status => {
                 story::print_current_situation(&app.workspace.current_frame(), out);

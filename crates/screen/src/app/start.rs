@@ -16,8 +16,8 @@ use super::windows::InputHistories;
 use super::{App, Start};
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::session::{Playable, RewindableCluster};
-use crate::cluster::simulated::NarratedWorld;
 use crate::cluster::speed::Speed;
 use crate::state::action::Action;
 use crate::state::first_steps::FirstSteps;
@@ -32,7 +32,7 @@ use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{SimulatedFiles, Store};
 use crate::workspace::Workspace;
 
-impl App<NarratedWorld> {
+impl App<ClusterBackend> {
     /// Creates an application that shows `opening`. The notes of `start` are appended to its notes.
     ///
     /// `history` stores the automatic saves. If `data_dir` is given, it holds the servers' files.
@@ -87,7 +87,7 @@ impl App<NarratedWorld> {
         start.title = title;
         start.notes = notes;
         let place = start.place.take();
-        let mut app = App::new_without_activity(world, files, start);
+        let mut app = App::new_without_activity(world.into(), files, start);
         app.workspace.autosave.saver.slots = history;
         app.workspace.reset_autosave(saved_version);
         app.navigator
@@ -106,7 +106,9 @@ impl App<NarratedWorld> {
     ///
     /// Returns the reason if the files can't be written. The servers then run without files.
     pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
-        let world = self.workspace.session.world_mut();
+        let Some(world) = self.workspace.session.world_mut().as_simulated() else {
+            return Ok(());
+        };
         world
             .mirror_to_temporary(folder)
             .map_err(|error| error.to_string())
@@ -221,14 +223,14 @@ impl<W: Playable> App<W> {
 }
 
 /// The application's files, and the first cluster that was opened with them.
-type FirstCluster<W> = (Box<dyn ScreenFiles<W>>, ResolvedOpenRequest<W>);
+type FirstCluster<W> = (Box<dyn ScreenFiles<W>>, ResolvedOpenRequest);
 
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
 fn open_first_cluster<S: Store + 'static>(
     opening: Opening,
     mut files: SimulatedFiles<S>,
     data_dir: Option<ClusterDataFolder>,
-) -> Result<FirstCluster<NarratedWorld>, OpenError> {
+) -> Result<FirstCluster<ClusterBackend>, OpenError> {
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| files.store.seed());
@@ -245,7 +247,7 @@ fn open_first_cluster<S: Store + 'static>(
         opening => opening,
     };
 
-    let mut files: Box<dyn ScreenFiles<NarratedWorld>> = Box::new(files);
+    let mut files: Box<dyn ScreenFiles<ClusterBackend>> = Box::new(files);
     let mut resolved = files.open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;
@@ -259,6 +261,6 @@ pub fn new_observer_app<S: Store + 'static>(
     world: crate::cluster::observed::ObservedWorld,
     files: crate::store::observed::ObservedFiles<S>,
     start: Start,
-) -> App<crate::cluster::observed::ObservedWorld> {
-    App::from_open_cluster(world, Box::new(files), start)
+) -> App<ClusterBackend> {
+    App::from_open_cluster(world.into(), Box::new(files), start)
 }

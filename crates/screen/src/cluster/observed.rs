@@ -11,17 +11,17 @@ pub use self::view::ObservedView;
 use std::sync::Arc;
 
 use raft_consensus::RoleName;
-use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
+use raft_consensus::types::{LogIndex, VirtualTime};
 use raft_play_files::recording::{Observation, Observed};
 use raft_server::{NodeState, Summary};
 use raft_simulator::check::Property;
 use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{
-    ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind, NodeView, Rewind, RoleView,
+    ClientsView, ClusterView, Command, CommandError, HostKind, NodeView, Rewind, RoleView,
 };
 
+use super::backend::Banner;
 use super::progress::Work;
-use super::session::{Banner, Playable};
 
 /// After this many observations of a running cluster, everything before now is forgotten.
 const RECORDED_MAX: usize = 400_000;
@@ -254,8 +254,8 @@ impl Rewind for ObservedWorld {
     fn run_on(&mut self, _: HostKind) {}
 }
 
-impl Playable for ObservedWorld {
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+impl ObservedWorld {
+    pub(crate) fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let Some(live) = &mut self.live else {
             return Err(CommandError::Observed(
                 "This is a recording. It can't be changed".to_owned(),
@@ -272,55 +272,49 @@ impl Playable for ObservedWorld {
         live.request(&command).map_err(CommandError::Observed)
     }
 
-    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
+    /// Returns the story lines since the last call.
+    pub fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
         std::mem::take(&mut self.lines)
     }
 
-    fn snapshot(&mut self) -> ClusterView {
+    /// Returns the current state of the cluster.
+    pub fn snapshot(&mut self) -> ClusterView {
         self.view.to_cluster_view()
     }
 
-    fn clients(&self) -> ClientsView {
+    pub(crate) fn clients(&self) -> ClientsView {
         calls::build_clients_view(&self.view.calls, self.view.is_complete)
     }
 
-    fn clients_heard(&self) -> u64 {
+    pub(crate) fn clients_heard(&self) -> u64 {
         self.view.call_count
     }
 
-    /// The screen can't read the disk of a real server.
-    fn disk_records(&mut self, _: NodeId) -> Option<DiskRecords> {
-        None
-    }
-
-    fn violation(&self) -> Option<Banner> {
+    /// Returns the violated property that has stopped time, or `None`.
+    pub fn violation(&self) -> Option<Banner> {
         self.view.violation.clone()
     }
 
-    fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
+    pub(crate) fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
         std::mem::replace(&mut self.work, work)
     }
 
-    fn take_files_from(&mut self, _: Self) {}
-
-    fn sync_files(&mut self) {}
-
     /// Returns the running cluster's answers to the user's requests.
-    fn drain_complaints(&mut self) -> Vec<String> {
+    pub(crate) fn drain_complaints(&mut self) -> Vec<String> {
         match &mut self.live {
             Some(live) => live.drain_answers(),
             None => Vec::new(),
         }
     }
 
-    fn receive(&mut self) -> Option<VirtualTime> {
+    pub(crate) fn receive(&mut self) -> Option<VirtualTime> {
         let (new_observations, known_until) = self.live.as_mut()?.receive();
         self.recorded.extend(new_observations);
         self.known_until = self.known_until.max(known_until);
         Some(self.known_until)
     }
 
-    fn forget_past(&mut self) -> bool {
+    pub(crate) fn forget_past(&mut self) -> bool {
         let applied_count = self.view.applied_count;
         if applied_count < RECORDED_MAX {
             return false;

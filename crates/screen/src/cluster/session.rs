@@ -19,7 +19,7 @@ mod wait;
 pub use self::commands::Recording;
 pub(crate) use self::mirror::DataFolderSyncTarget;
 pub(crate) use self::past::SessionHistoryRecovery;
-pub use self::playable::{Banner, Playable};
+pub use self::playable::Playable;
 pub(crate) use self::point::TimelinePoint;
 pub(crate) use self::replay::Replayer;
 pub use self::run::Ticked;
@@ -45,6 +45,7 @@ use raft_simulator::playground::{
 use self::moment_preview::MomentPreview;
 use self::run::{NextStoryLineSearch, WallTimeLimit};
 use self::travel::TimeTravelHistory;
+use super::backend::Banner;
 use super::clock::Clock;
 use super::filter::Filter;
 use super::machine::StateMachineFacts;

@@ -15,13 +15,13 @@ use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Simulation, Spacetime, TimedCommand, TraceEvent, WorldError, WorldOptions,
+    Simulation, Spacetime, TimedCommand, TraceEvent, World, WorldError, WorldOptions,
 };
 
+use super::backend::Banner;
 use super::harm;
 use super::machine::StateMachineFacts;
 use super::progress::Work;
-use super::session::{Banner, Playable};
 
 /// A message that was lost.
 #[derive(Clone, Debug)]
@@ -51,7 +51,7 @@ pub struct NarratedWorld {
     schedule: CommandSchedule,
     /// The scheduled commands that repeat commands of the user, and so don't count as scripted.
     user_commands: Vec<TimedCommand>,
-    /// See [`Playable::take_refusal`].
+    /// See [`ClusterBackend::take_refusal`](super::backend::ClusterBackend::take_refusal).
     refusal: Option<String>,
     /// Lines of the story that were not returned yet.
     lines: Vec<NarratedLine>,
@@ -65,7 +65,7 @@ pub struct NarratedWorld {
     diagram: Option<Box<Spacetime>>,
     /// The long work that the cluster is used for.
     work: Option<Work>,
-    /// See [`Playable::replace_past`].
+    /// See [`ClusterBackend::replace_past`](super::backend::ClusterBackend::replace_past).
     past: Option<Past>,
     labels: Option<LogTableLabels>,
     folder: DataFolderState,
@@ -442,38 +442,38 @@ impl Rewind for NarratedWorld {
     }
 }
 
-impl Playable for NarratedWorld {
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+impl NarratedWorld {
+    pub(crate) fn command(&mut self, command: Command) -> Result<(), CommandError> {
         self.world.command(command)
     }
 
-    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
+    pub(crate) fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
         self.narrate_new_records();
         std::mem::take(&mut self.lines)
     }
 
-    fn discard_new_events(&mut self) {
+    pub(crate) fn discard_new_events(&mut self) {
         self.world.keep_no_records();
     }
 
-    fn trace_facts(&mut self) -> Option<TraceFacts> {
+    pub(crate) fn trace_facts(&mut self) -> Option<TraceFacts> {
         self.narrate_new_records();
         self.narrator.trace_facts()
     }
 
-    fn view_without_contents(&mut self) -> ClusterView {
+    pub(crate) fn view_without_contents(&mut self) -> ClusterView {
         self.world.view_without_contents()
     }
 
-    fn disk_overrides(&self) -> DiskOverrides {
+    pub(crate) fn disk_overrides(&self) -> DiskOverrides {
         self.world.disk_overrides()
     }
 
-    fn request_counts(&self) -> Requests {
+    pub(crate) fn request_counts(&self) -> Requests {
         self.world.requests()
     }
 
-    fn is_secondary_violation(&self) -> bool {
+    pub(crate) fn is_secondary_violation(&self) -> bool {
         let (earlier, latest) = self.world.earlier_and_latest_violations();
         // A student's program that fails to answer has nothing to do with the disabled rule.
         let is_program_failure = latest
@@ -482,28 +482,29 @@ impl Playable for NarratedWorld {
         !is_program_failure && harm::find_first_harm(earlier, latest).is_none()
     }
 
-    fn take_refusal(&mut self) -> Option<String> {
+    pub(crate) fn take_refusal(&mut self) -> Option<String> {
         self.refusal.take()
     }
 
-    fn machine_vtable(&self) -> &'static MachineVtable {
+    pub(crate) fn machine_vtable(&self) -> &'static MachineVtable {
         self.world.machine_vtable()
     }
 
-    fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
+    pub(crate) fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
         StateMachineFacts::from_world(&mut self.world, cluster)
     }
 
-    fn labels(&self) -> Option<&LogTableLabels> {
+    pub(crate) fn labels(&self) -> Option<&LogTableLabels> {
         self.labels.as_ref()
     }
 
-    fn set_labels(&mut self, labels: Option<LogTableLabels>) {
+    /// Sets the labels of the typed logs. Later story lines use the server names in them.
+    pub fn set_labels(&mut self, labels: Option<LogTableLabels>) {
         self.labels = labels;
         self.narrator = self.narrator.clone().with_server_names(self.server_names());
     }
 
-    fn create_spare(&self) -> Option<Self> {
+    pub(crate) fn create_spare(&self) -> Option<Self> {
         // The processes of a student can serve only one cluster.
         if self.world.has_programs() {
             return None;
@@ -512,34 +513,34 @@ impl Playable for NarratedWorld {
         Some(Self::from_the_start(world))
     }
 
-    fn snapshot(&mut self) -> ClusterView {
+    pub(crate) fn snapshot(&mut self) -> ClusterView {
         self.world.snapshot()
     }
 
-    fn lost(&self) -> &[LostMessage] {
+    pub(crate) fn lost(&self) -> &[LostMessage] {
         &self.lost
     }
 
-    fn clients(&self) -> ClientsView {
+    pub(crate) fn clients(&self) -> ClientsView {
         match &self.client_history_error {
             Some(reason) => ClientsView::unkept(reason),
             None => self.world.view_clients_for_display(),
         }
     }
 
-    fn requests(&self, count: usize) -> Vec<ClientBar> {
+    pub(crate) fn requests(&self, count: usize) -> Vec<ClientBar> {
         self.world.list_latest_attempts(count)
     }
 
-    fn clients_heard(&self) -> u64 {
+    pub(crate) fn clients_heard(&self) -> u64 {
         self.world.calls().map_or(0, Calls::heard)
     }
 
-    fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords> {
+    pub(crate) fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords> {
         self.world.disk_records(node)
     }
 
-    fn violation(&self) -> Option<Banner> {
+    pub(crate) fn violation(&self) -> Option<Banner> {
         let last_violation = self.world.violation()?;
 
         // One event can cause several violations. Prefer the first that a client can notice.
@@ -552,11 +553,11 @@ impl Playable for NarratedWorld {
         })
     }
 
-    fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
+    pub(crate) fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
         std::mem::replace(&mut self.work, work)
     }
 
-    fn take_files_from(&mut self, previous: Self) {
+    pub(crate) fn take_files_from(&mut self, previous: Self) {
         match previous.folder {
             DataFolderState::None => {}
             DataFolderState::Follows => self.folder = DataFolderState::held_by(previous.world),
@@ -569,30 +570,30 @@ impl Playable for NarratedWorld {
         }
     }
 
-    fn has_temporary_files(&self) -> bool {
+    pub(crate) fn has_temporary_files(&self) -> bool {
         match &self.folder {
             DataFolderState::None | DataFolderState::Follows => self.world.has_temporary_files(),
             DataFolderState::HeldBy(holder) => holder.has_temporary_files(),
         }
     }
 
-    fn read_changed_files(&mut self, node: NodeId) -> Result<Option<Command>, CommandError> {
+    pub(crate) fn read_changed_files(&mut self, node: NodeId) -> Result<Option<Command>, CommandError> {
         self.world.read_changed_files(node)
     }
 
     /// If a paused cluster holds the data folder, makes the folder follow this cluster instead.
-    fn resume_files(&mut self) {
+    pub(crate) fn resume_files(&mut self) {
         match std::mem::replace(&mut self.folder, DataFolderState::Follows) {
             DataFolderState::HeldBy(holder) => self.world.take_files_from(*holder),
             unchanged @ (DataFolderState::None | DataFolderState::Follows) => self.folder = unchanged,
         }
     }
 
-    fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
+    pub(crate) fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
         std::mem::replace(&mut self.past, past)
     }
 
-    fn is_edit_of(&mut self, other: &mut Self) -> bool {
+    pub(crate) fn is_edit_of(&mut self, other: &mut Self) -> bool {
         // A state without records, such as that of a share code, has no trace.
         let has_trace = self.world.happened() > 0;
         // The snapshots of a user's state machine can have other bytes each time.
@@ -613,11 +614,11 @@ impl Playable for NarratedWorld {
         has_other_state || self.agenda().ne(other.agenda())
     }
 
-    fn sync_files(&mut self) {
+    pub(crate) fn sync_files(&mut self) {
         self.world.sync_mirrors();
     }
 
-    fn drain_complaints(&mut self) -> Vec<String> {
+    pub(crate) fn drain_complaints(&mut self) -> Vec<String> {
         let mut complaints = self.world.drain_complaints();
         complaints.append(&mut self.complaints);
         complaints

@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::text::{Pen, width, wrap, wrap_rows};
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 

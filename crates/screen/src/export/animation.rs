@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::Simulation;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
@@ -13,6 +14,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier};
 
 use super::picture;
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::session::{Playable, RewindableCluster, Ticked};
 use crate::describe::request;
 use crate::draw::draw_frame;
@@ -417,7 +419,7 @@ mod tests {
     }
 
     /// Returns a run of three servers in which S1 crashes at 500 ms.
-    fn session_with_crash() -> RewindableCluster<NarratedWorld> {
+    fn session_with_crash() -> RewindableCluster<ClusterBackend> {
         let world = World::<KeyValue>::new(WorldOptions {
             nodes: 3,
             seed: 1,
@@ -432,7 +434,7 @@ mod tests {
             command: Command::Crash(NodeId::new(1)),
         };
         let world = NarratedWorld::from_the_start(world.unwrap());
-        RewindableCluster::new(world.with_scheduled_user_commands(&[crash]))
+        RewindableCluster::new(world.with_scheduled_user_commands(&[crash]).into())
     }
 
     fn shot_between(from_millis: u64, to_millis: u64, steps: bool) -> Shot {

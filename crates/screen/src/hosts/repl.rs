@@ -33,7 +33,7 @@ use crate::draw::plain::PlainPrintout;
 use crate::state::action::Exit;
 
 /// Options of the prompt.
-pub struct ReplOptions<'a, W> {
+pub struct ReplOptions<'a> {
     /// True if time passes only as in a script.
     pub is_paused: bool,
     /// The lines from `--do`, which run before any input is read.
@@ -43,7 +43,7 @@ pub struct ReplOptions<'a, W> {
     /// The file that keeps the typed lines for later sessions.
     pub history: Option<PathBuf>,
     /// Builds the output of `status json`.
-    pub report: JsonReportFn<W>,
+    pub report: JsonReportFn,
 }
 
 /// The exit code after an invalid line in piped input or in `--do`.
@@ -73,7 +73,7 @@ struct ReplLoop<'a, W: Playable> {
 
 /// Reads and executes lines until the input ends, and returns the exit code. Always saves the
 /// cluster as `last`, even after a panic.
-pub fn run_repl<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_, W>) -> Result<u8, ScreenError> {
+pub fn run_repl<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_>) -> Result<u8, ScreenError> {
     let log = options.log.map(open_log_and_mark_session_start).transpose()?;
     let signals = listen_for_signals(if is_hang_up_ignored() {
         Signal::STOPPING
@@ -144,7 +144,7 @@ fn print_to_stderr(text: &str) {
 
 impl<W: Playable> ReplLoop<'_, W> {
     /// Executes the lines of `--do`, and then the input lines until something ends the session.
-    fn run(&mut self, options: &ReplOptions<'_, W>) -> io::Result<ReplEnding> {
+    fn run(&mut self, options: &ReplOptions<'_>) -> io::Result<ReplEnding> {
         // This guard restores the terminal on return. A signal can end the program while the editor
         // has the terminal in raw mode.
         let _modes = TerminalModes::save_current();

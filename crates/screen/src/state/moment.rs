@@ -4,7 +4,7 @@ use raft_simulator::explain::story::{StyledSentence, line_sentence_variants, pla
 use raft_simulator::explain::{EventReason, StoryEvent, Wordings};
 
 use super::view::{Overlay, Pace};
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::why::subject;
 use crate::state::frame::FrameInput;

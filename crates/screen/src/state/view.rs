@@ -18,7 +18,7 @@ use super::explanation::Cause;
 use super::overlay::Mode;
 pub use super::overlay::Overlay;
 use super::servers::Servers;
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::TimeDirection;
 use crate::describe::beginner::IntroducedVocabulary;

@@ -93,7 +93,7 @@ pub(crate) fn create_cluster_at_start(
     start: &Begun,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
     host: HostKind,
-) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+) -> Result<OpenedCluster, FileError> {
     match start {
         Begun::Fresh { nodes, seed } => {
             let options = WorldOptions {
@@ -121,7 +121,7 @@ pub(super) fn restore_cluster(
     vtable: &'static MachineVtable,
     save: Save,
     host: HostKind,
-) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+) -> Result<OpenedCluster, FileError> {
     let world = Simulation::restore(vtable, save.image, host, None)?;
     Ok(OpenedCluster {
         world: NarratedWorld::from_here(world).followed_by(save.then),

@@ -26,6 +26,7 @@ use raft_simulator::playground::{MachineVtable, TimedCommand};
 use super::error::{FileError, TaskActionError, UnsupportedError};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
+use crate::cluster::simulated::NarratedWorld;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::export::animation::Shot;
 use crate::state::assignment::Assignment;
@@ -57,15 +58,15 @@ pub(crate) trait SaveFiles<W> {
     }
 
     /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
-    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError>;
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError>;
 
     /// Opens a save without making it the current cluster, which is the one that is saved and shared.
-    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
+    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster, FileError> {
         Err(UnsupportedError::OpeningOverRealCluster(name.to_owned()).into())
     }
 
     /// Creates the cluster from which `past`, the saved history of the current cluster, is replayed.
-    fn create_cluster_at_start_of_past(&self, _past: &Past) -> Result<W, FileError> {
+    fn create_cluster_at_start_of_past(&self, _past: &Past) -> Result<NarratedWorld, FileError> {
         Err(UnsupportedError::OnlySaves.into())
     }
 
@@ -321,17 +322,17 @@ impl ClusterSource {
 }
 
 /// An opened cluster.
-pub(crate) struct OpenedCluster<W> {
-    pub(crate) world: W,
+pub(crate) struct OpenedCluster {
+    pub(crate) world: NarratedWorld,
     pub(crate) title: Option<String>,
     pub(crate) notes: Vec<SceneNote>,
     /// The state of the screen when it was saved. Only a save with a past has this.
     pub(crate) pose: Option<Pose>,
 }
 
-impl<W> OpenedCluster<W> {
+impl OpenedCluster {
     /// Returns a cluster without a title or notes.
-    pub(crate) const fn from_world(world: W) -> Self {
+    pub(crate) const fn from_world(world: NarratedWorld) -> Self {
         Self {
             world,
             title: None,

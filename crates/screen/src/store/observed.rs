@@ -12,7 +12,7 @@ use raft_play_files::save::{Fingerprint, Overwrite, SaveError};
 use super::error::{FileError, UnsupportedError};
 use super::files::{ClusterSource, ExportFiles, OpenedCluster, SaveFiles, Screenshot, TaskFiles};
 use super::host::{Store, write_new_export};
-use crate::cluster::observed::ObservedWorld;
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::session::Recording;
 
 /// The files for real clusters. Saving writes a recording, and nothing can be opened.
@@ -24,8 +24,8 @@ pub struct ObservedFiles<S> {
     pub farewell: String,
 }
 
-impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
-    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<ObservedWorld>, FileError> {
+impl<S: Store> SaveFiles<ClusterBackend> for ObservedFiles<S> {
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError> {
         let error = match source {
             ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name),
             _ => UnsupportedError::SimulatingOverRealCluster,
@@ -36,11 +36,14 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
     /// Writes everything that was observed so far as a recording.
     fn write_named_save(
         &mut self,
-        world: &mut ObservedWorld,
+        world: &mut ClusterBackend,
         _: Pose,
         name: &str,
         overwrite: Overwrite,
     ) -> Result<WrittenOutput, FileError> {
+        let ClusterBackend::Observed(world) = world else {
+            return Err(UnsupportedError::Writing.into());
+        };
         let path = self.store.path(name, "ron");
         // Don't ask about a file that can't be replaced anyway.
         OutputKind::Recording.check_replaceable(&path)?;
@@ -56,7 +59,7 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
     }
 
     /// Saves nothing, because a real cluster keeps running without the screen.
-    fn save_last(&mut self, _: &mut ObservedWorld, _: Pose) -> Result<PathBuf, FileError> {
+    fn save_last(&mut self, _: &mut ClusterBackend, _: Pose) -> Result<PathBuf, FileError> {
         Ok(PathBuf::new())
     }
 
@@ -67,12 +70,12 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
 
 impl<S> TaskFiles for ObservedFiles<S> {}
 
-impl<S: Store> ExportFiles<ObservedWorld> for ObservedFiles<S> {
+impl<S: Store> ExportFiles<ClusterBackend> for ObservedFiles<S> {
     fn share_commands(&mut self, _: Recording<'_>) -> Result<String, FileError> {
         Err(UnsupportedError::SharingRealCluster.into())
     }
 
-    fn share_state(&mut self, _: &mut ObservedWorld) -> Result<String, FileError> {
+    fn share_state(&mut self, _: &mut ClusterBackend) -> Result<String, FileError> {
         Err(UnsupportedError::SharingRealCluster.into())
     }
 

@@ -52,8 +52,8 @@ impl From<FileError> for OpenError {
 }
 
 /// An opened cluster, and what the user does with it.
-pub(crate) struct ResolvedOpenRequest<W> {
-    pub(crate) opened: OpenedCluster<W>,
+pub(crate) struct ResolvedOpenRequest {
+    pub(crate) opened: OpenedCluster,
     /// The request in resolved form: a random seed is filled in, and e.g. the name of a lecture has
     /// become `Opening::Lecture`.
     pub(crate) opening: Opening,
@@ -81,7 +81,7 @@ pub(crate) trait LectureClusterOpener {
         files: &mut dyn ScreenFiles<W>,
         part: usize,
         played_count: usize,
-    ) -> Result<OpenedCluster<W>, FileError>;
+    ) -> Result<OpenedCluster, FileError>;
 }
 
 impl LectureClusterOpener for Lecture {
@@ -90,7 +90,7 @@ impl LectureClusterOpener for Lecture {
         files: &mut dyn ScreenFiles<W>,
         part: usize,
         _played_count: usize,
-    ) -> Result<OpenedCluster<W>, FileError> {
+    ) -> Result<OpenedCluster, FileError> {
         let scene = &self.scenes[part];
 
         // Fall back to the plain name, because an application's store may not know scene revisions.
@@ -111,7 +111,7 @@ impl LectureClusterOpener for Course {
         files: &mut dyn ScreenFiles<W>,
         part: usize,
         played_count: usize,
-    ) -> Result<OpenedCluster<W>, FileError> {
+    ) -> Result<OpenedCluster, FileError> {
         let chapter = &self.chapters[part];
         let start = chapter.start_after(played_count)?;
 
@@ -121,9 +121,9 @@ impl LectureClusterOpener for Course {
     }
 }
 
-impl<W> ResolvedOpenRequest<W> {
+impl ResolvedOpenRequest {
     /// Creates the result for a cluster with which the user plays, freely or in a task.
-    pub(crate) const fn for_play(opened: OpenedCluster<W>, opening: Opening) -> Self {
+    pub(crate) const fn for_play(opened: OpenedCluster, opening: Opening) -> Self {
         Self {
             opened,
             opening,
@@ -138,7 +138,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     pub(crate) fn open_cluster_and_choose_activity(
         &mut self,
         opening: Opening,
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest, FileError> {
         let markdown = self.load_markdown_lecture(&opening);
 
         // Lectures, tasks, share codes and the course only work with the key-value store.
@@ -233,11 +233,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     }
 
     /// Opens a new cluster. Without a seed, it gets a random one.
-    fn open_new_cluster(
-        &mut self,
-        nodes: u64,
-        seed: Option<u64>,
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    fn open_new_cluster(&mut self, nodes: u64, seed: Option<u64>) -> Result<ResolvedOpenRequest, FileError> {
         let mut opened = self.open_cluster(ClusterSource::New { nodes, seed })?;
 
         // The URL of the web page must name the seed that was drawn.
@@ -251,7 +247,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         shared: Shared,
         opening: Opening,
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest, FileError> {
         Ok(ResolvedOpenRequest {
             opened: self.open_cluster(ClusterSource::Start(shared.begun))?,
             opening,
@@ -260,7 +256,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     }
 
     /// Opens the course at the chapter or step `place_name`, or else where the user has stopped.
-    fn open_course(&mut self, place_name: Option<String>) -> Result<ResolvedOpenRequest<W>, FileError> {
+    fn open_course(&mut self, place_name: Option<String>) -> Result<ResolvedOpenRequest, FileError> {
         let course = Course::included();
         let progress = match self.load_course_progress() {
             Some(Ok(text)) => Progress::parse(&text),
@@ -283,7 +279,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         progress: Result<Progress, String>,
         (chapter, step): (usize, usize),
         opening: Opening,
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest, FileError> {
         if course.chapters.is_empty() {
             return Err(FileError::EmptyQuiz);
         }

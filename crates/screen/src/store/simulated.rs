@@ -23,7 +23,6 @@ use super::files::OpenedCluster;
 pub use super::host::Store;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
-use crate::cluster::simulated::NarratedWorld;
 
 /// Opens, saves and exports simulated clusters, in any [`Store`]. Remembers where the current cluster
 /// came from.
@@ -69,11 +68,7 @@ impl<S: Store> SimulatedFiles<S> {
 
     /// Creates the cluster at `start`, without making it the current one. A new cluster runs the user's
     /// programs, if there are any.
-    fn create_cluster(
-        &self,
-        start: &Begun,
-        host: HostKind,
-    ) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+    fn create_cluster(&self, start: &Begun, host: HostKind) -> Result<OpenedCluster, FileError> {
         let programs = match (start, &self.programs) {
             (Begun::Fresh { nodes, .. }, Some(programs)) => {
                 programs.start(*nodes).map_err(FileError::Invalid)?

@@ -18,7 +18,7 @@ use raft_simulator::playground::{
     Settings, StoryLine, TimerView, Unknown, Weight, Whereabouts, Why,
 };
 
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 use crate::cluster::story::Story;
 use crate::input::keymap::{KeyGroup, KeyHint};
 use crate::state::view::{Notes, Pace, Selection, View};

@@ -67,7 +67,11 @@ pub(crate) fn begin_recovering_past<W: Playable>(
     match cx.files.create_cluster_at_start_of_past(&past) {
         Ok(mut initial_world) => {
             initial_world.set_labels(cx.session.story().labels().cloned());
-            cx.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
+            cx.recovery = Some(Box::new(SessionHistoryRecovery::new(
+                initial_world.into(),
+                past,
+                pose,
+            )));
         }
         Err(error) => apply_recovery_result(cx, activity, Err(error.to_string())),
     }

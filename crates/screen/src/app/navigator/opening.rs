@@ -111,7 +111,7 @@ impl Navigator {
     pub(crate) fn replace_cluster<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
-        resolve: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest<W>, FileError>,
+        resolve: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest, FileError>,
         kind: Option<NavigationKind>,
     ) -> Result<(), String> {
         // Capture the current run first, because `resolve` switches the files to the new cluster.

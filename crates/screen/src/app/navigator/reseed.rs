@@ -125,7 +125,7 @@ fn initial_state_of_run<W: Playable>(cx: &mut Workspace<W>) -> Result<Save, Stri
     let Some(past) = past else { return Ok(save) };
 
     let files = cx.files.as_mut();
-    let mut initial_world = files.create_cluster_at_start_of_past(&past)?;
+    let mut initial_world = files.create_cluster_at_start_of_past(&past)?.into();
     let initial_run = files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
     Ok(initial_run.save)
 }

@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::MessageId;
 
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::state::frame::FrameInput;

@@ -3,7 +3,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use raft_consensus::Event;
-use raft_consensus::types::LogPosition;
+use raft_consensus::types::{LogPosition, NodeId};
 use raft_play_files::save::SaveFolders;
 use raft_server::machine::KeyValue;
 use raft_server::{Client, Cluster, JournalPage};
@@ -11,6 +11,7 @@ use raft_simulator::explain::story::unstyled_sentence_text;
 
 use super::*;
 use crate::app::{App, Start};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::speed::Speed;
 use crate::input::keymap;
 use crate::state::action::{Action, DialogKind};
@@ -301,7 +302,7 @@ fn the_screen_offers_only_what_is_possible() {
         app.tick(Duration::from_millis(100));
     }
     assert_eq!(app.frame_input().view.pace, Pace::Paused);
-    let toast_text = |app: &App<ObservedWorld>| {
+    let toast_text = |app: &App<ClusterBackend>| {
         app.frame_input()
             .view
             .toast

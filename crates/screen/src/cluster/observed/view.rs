@@ -20,7 +20,7 @@ use raft_simulator::playground::{
     Settings, SnapshotView, StoryLine, TraceEvent, Unknown, Weight, Why,
 };
 
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 
 /// Maximum number of log entries that are kept for each server.
 const LOG_MAX: u64 = 2_000;

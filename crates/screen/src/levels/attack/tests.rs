@@ -13,9 +13,10 @@ use raft_simulator::playground::{
 use super::super::game::LevelSimulation;
 use super::super::hint::{MoveHint, find_nearest_win};
 use super::*;
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::simulated::NarratedWorld;
 
-type LevelSession = RewindableCluster<NarratedWorld>;
+type LevelSession = RewindableCluster<ClusterBackend>;
 
 /// Returns the chapter of each level, and its setup with the rule off.
 fn load_all_levels() -> Vec<(Chapter, LevelSetup)> {
@@ -53,7 +54,7 @@ fn play_in_session(chapter: &Chapter, moves: &[LevelMove], has_rule: bool) -> (L
     let played_steps = if has_rule { 2 } else { 1 };
     let image = chapter.start_after(played_steps).unwrap().image;
     let world = Simulation::restore(MachineVtable::key_value(), image, HostKind::Inline, None).unwrap();
-    let mut session = RewindableCluster::new(NarratedWorld::from_here(world));
+    let mut session = RewindableCluster::new(ClusterBackend::from(NarratedWorld::from_here(world)));
 
     let setup = LevelSetup::from_chapter(chapter, has_rule).unwrap();
     let mut attempt = LevelAttempt::start(&mut session, setup, moves, false);

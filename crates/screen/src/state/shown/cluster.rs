@@ -5,7 +5,7 @@ use raft_simulator::check::Property;
 use raft_simulator::explain::story::StyledSentence;
 use raft_simulator::explain::{ClusterOutlook, EventReason, ExplainedViolation};
 
-use crate::cluster::session::Banner;
+use crate::cluster::backend::Banner;
 use crate::describe::groups::{
     CutLink, PartitionGroup, build_partition_groups, find_cut_links_within_groups,
 };

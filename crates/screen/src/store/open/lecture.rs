@@ -34,7 +34,7 @@ pub(crate) fn open_cluster_of_lecture_part<W: Playable>(
     files: &mut dyn ScreenFiles<W>,
     parts: &[LecturePart],
     (part, played_count): (usize, usize),
-) -> Result<OpenedCluster<W>, FileError> {
+) -> Result<OpenedCluster, FileError> {
     // Compiled Markdown contains its clusters. For other parts, the source knows where they are.
     let Some(setup) = parts[part].find_latest_cluster_setup(played_count) else {
         return source.open_part_cluster(files, part, played_count);
@@ -56,7 +56,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         lecture: Lecture,
         first_slide: (usize, usize),
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest, FileError> {
         let mut parts = Vec::new();
         for scene in &lecture.scenes {
             parts.push(self.load_scene_as_part(&lecture, scene)?);
@@ -120,7 +120,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         file: OpenMarkdownLecture,
         opening: Opening,
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest, FileError> {
         let prepared = self.prepare_markdown_lecture(file)?;
         self.open_prepared_lecture(prepared, opening)
     }
@@ -182,7 +182,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         mut prepared: PreparedLecture,
         opening: Opening,
-    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest, FileError> {
         if let Opening::Lecture(_, first_slide) = opening {
             prepared.start_indices = resolve_slide_link(&prepared.lecture, &mut prepared.parts, first_slide)?;
         }

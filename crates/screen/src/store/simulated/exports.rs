@@ -18,6 +18,7 @@ use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
 
 use super::{SimulatedFiles, Store, recording_to_script};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
@@ -25,8 +26,9 @@ use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
 use crate::store::host::{check_replaceable, write_new_export};
 
-impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
-    fn share_run(&mut self, world: &mut NarratedWorld, pose: Pose) -> Option<String> {
+impl<S: Store> ExportFiles<ClusterBackend> for SimulatedFiles<S> {
+    fn share_run(&mut self, world: &mut ClusterBackend, pose: Pose) -> Option<String> {
+        let world = world.as_simulated()?;
         if self.runs_user_programs() {
             return None;
         }
@@ -69,7 +71,8 @@ impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
         Ok(encode_for_students(SharedMaterial::Commands(Box::new(shared)))?)
     }
 
-    fn share_state(&mut self, world: &mut NarratedWorld) -> Result<String, FileError> {
+    fn share_state(&mut self, world: &mut ClusterBackend) -> Result<String, FileError> {
+        let world = world.as_simulated().ok_or(UnsupportedError::SharingRealCluster)?;
         encode_save_as_share_code(self.build_save(world)?)
     }
 
@@ -160,7 +163,7 @@ impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
     ) -> Result<PathBuf, FileError> {
         // The diagram is collected while a second cluster replays the run.
         let OpenedCluster { world, title, .. } = self.create_replay_cluster(run)?;
-        let mut session = RewindableCluster::new(world.drawn(from, to));
+        let mut session = RewindableCluster::new(ClusterBackend::from(world.drawn(from, to)));
         session.watch(self.watcher.clone());
 
         let commands = run.recording.commands;
@@ -170,7 +173,10 @@ impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
             .map_err(FileError::Replay)?;
 
         let title = title.unwrap_or_else(|| self.format_command_for_same_cluster());
-        let diagram = session.world_mut().take_diagram();
+        let diagram = session
+            .world_mut()
+            .as_simulated()
+            .and_then(NarratedWorld::take_diagram);
         let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
         write_new_export(&mut self.store, name, ExportKind::Picture, &svg)
     }
@@ -190,7 +196,9 @@ impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
 
         // The frames are recorded while a second cluster replays the run.
         let world = self.create_replay_cluster(run)?.world;
-        let mut session = RewindableCluster::new(world.with_scheduled_user_commands(run.recording.commands));
+        let mut session = RewindableCluster::new(ClusterBackend::from(
+            world.with_scheduled_user_commands(run.recording.commands),
+        ));
         session.watch(self.watcher.clone());
 
         let text = animation::record_animation_with_slide(run.slide, session, &shot, format)
@@ -205,7 +213,7 @@ impl<S: Store> ExportFiles<NarratedWorld> for SimulatedFiles<S> {
 
 impl<S: Store> SimulatedFiles<S> {
     /// Creates a second cluster at the start of the current run, in which `run` can be replayed.
-    fn create_replay_cluster(&self, run: RunToReplay<'_>) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+    fn create_replay_cluster(&self, run: RunToReplay<'_>) -> Result<OpenedCluster, FileError> {
         let mut opened = self.create_cluster(&self.begun, HostKind::Inline)?;
         opened.world.set_labels(run.labels.cloned());
         Ok(opened)

@@ -22,7 +22,7 @@ use crate::store::files::OpenedCluster;
 use crate::store::open::{DEFAULT_NODE_COUNT, OpenError};
 use crate::store::typed_path::quote_typed_path;
 
-type OpenClusterResult = Result<OpenedCluster<NarratedWorld>, FileError>;
+type OpenClusterResult = Result<OpenedCluster, FileError>;
 
 impl<S: Store> SimulatedFiles<S> {
     /// Opens a new cluster, an included scene or a save as the start of a run.
@@ -33,7 +33,7 @@ impl<S: Store> SimulatedFiles<S> {
     }
 
     /// Records that the current run begins at `start`, with the title and notes of `opened` and no task.
-    fn record_start_and_clear_task<W>(&mut self, start: Begun, opened: &OpenedCluster<W>) {
+    fn record_start_and_clear_task(&mut self, start: Begun, opened: &OpenedCluster) {
         self.headless = format_headless_command(self.machine_vtable(), &start);
         self.begun = start;
         // The options depend on `self.begun`.
@@ -190,7 +190,7 @@ impl<S: Store> SimulatedFiles<S> {
         folder: ClusterDataFolder,
         node_count: Option<u64>,
         seed: u64,
-    ) -> Result<OpenedCluster<NarratedWorld>, OpenError> {
+    ) -> Result<OpenedCluster, OpenError> {
         let ClusterDataFolder { path, rules, labels } = folder;
         let stored_node_count = stored_nodes_of(self.machine_vtable(), &path).map_err(WorldError::from)?;
         let options = WorldOptions {

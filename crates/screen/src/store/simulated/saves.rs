@@ -20,8 +20,9 @@ use raft_simulator::playground::{HostKind, MachineVtable};
 
 use super::homework::build_task_notes;
 use super::{Homework, SimulatedFiles, Store, recording_to_script};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::Recording;
+use crate::cluster::session::{Playable as _, Recording};
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
@@ -32,7 +33,7 @@ use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_
 use crate::store::markdown;
 use crate::store::preview::format_preview;
 
-impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
+impl<S: Store> SaveFiles<ClusterBackend> for SimulatedFiles<S> {
     fn state_machine_vtable(&self) -> &'static MachineVtable {
         Self::machine_vtable(self)
     }
@@ -70,7 +71,7 @@ impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
         }
     }
 
-    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError> {
         match source {
             ClusterSource::New { nodes, seed } => {
                 let seed = seed.unwrap_or_else(|| self.store.seed());
@@ -84,7 +85,7 @@ impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
         }
     }
 
-    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld>, FileError> {
+    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster, FileError> {
         // Opening overwrites the description of the current cluster, so restore it afterwards.
         let begun = self.begun.clone();
         let headless = self.headless.clone();
@@ -148,7 +149,8 @@ impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
         }
     }
 
-    fn capture_run(&mut self, world: &mut NarratedWorld) -> Option<SavedRun> {
+    fn capture_run(&mut self, world: &mut ClusterBackend) -> Option<SavedRun> {
+        let world = world.as_simulated()?;
         if self.runs_user_programs() {
             return None;
         }
@@ -162,11 +164,12 @@ impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
 
     fn write_named_save(
         &mut self,
-        world: &mut NarratedWorld,
+        world: &mut ClusterBackend,
         pose: Pose,
         name: &str,
         overwrite: Overwrite,
     ) -> Result<WrittenOutput, FileError> {
+        let world = world.as_simulated().ok_or(UnsupportedError::Writing)?;
         let mut run = self.build_saved_run(world)?;
         run.pose = pose;
         Ok(self.store.save_run(name, &run, overwrite)?)
@@ -188,7 +191,11 @@ impl<S: Store> SaveFiles<NarratedWorld> for SimulatedFiles<S> {
         self.store.load_automatic(LAST).is_some()
     }
 
-    fn save_last(&mut self, world: &mut NarratedWorld, pose: Pose) -> Result<PathBuf, FileError> {
+    fn save_last(&mut self, world: &mut ClusterBackend, pose: Pose) -> Result<PathBuf, FileError> {
+        // A real cluster keeps running without the screen.
+        let Some(world) = world.as_simulated() else {
+            return Ok(PathBuf::new());
+        };
         if self.is_replaying_log() {
             return Err(UnsupportedError::SavingLog.into());
         }

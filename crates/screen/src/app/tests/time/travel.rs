@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use raft_simulator::playground::{Command, MachineVtable, Simulation, StoryLine};
+use raft_simulator::playground::{Command, MachineVtable, Rewind as _, Simulation, StoryLine};
 
 use crate::app::tests::{current_line_index, current_time, leader_id, render_screen, trace_hash};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::RewindableCluster;
 use crate::cluster::speed::Speed;
@@ -461,7 +462,7 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
         None,
     );
     let world = crate::cluster::simulated::NarratedWorld::from_here(world.unwrap());
-    let mut session = RewindableCluster::new(world);
+    let mut session = RewindableCluster::new(ClusterBackend::from(world));
     // This clock advances by a millisecond each time that it is read.
     let clock = crate::cluster::clock::Clock(|| {
         static READ_COUNT: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
@@ -477,9 +478,9 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
         Speed::Auto,
     ] {
         for _ in 0..5 {
-            let before = session.world_mut().world_mut().happened();
+            let before = session.world_mut().happened();
             session.tick(Duration::from_millis(100), speed);
-            let records = session.world_mut().world_mut().happened() - before;
+            let records = session.world_mut().happened() - before;
             // A virtual second has more than ten million records.
             assert!(records < 200_000, "{speed:?}: {records}");
         }

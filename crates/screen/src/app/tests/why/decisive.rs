@@ -17,6 +17,7 @@ use raft_simulator::playground::{
 };
 
 use crate::app::tests::{propose_command, story_row_texts};
+use crate::cluster::session::Playable as _;
 use crate::describe::why::RowExplanation;
 use crate::state::action::Action;
 use crate::testing::Keyboard;
@@ -98,6 +99,8 @@ impl Case {
             .workspace
             .session
             .world_mut()
+            .as_simulated()
+            .unwrap()
             .world_mut()
             .image()
             .ok()?;

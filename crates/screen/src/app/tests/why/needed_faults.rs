@@ -20,6 +20,7 @@ use raft_simulator::playground::{
 };
 
 use crate::app::tests::{format_explanation, run_script};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::cluster::story::Story;
@@ -44,6 +45,8 @@ impl Run {
             .workspace
             .session
             .world_mut()
+            .as_simulated()
+            .unwrap()
             .world_mut()
             .image()
             .unwrap();
@@ -77,7 +80,7 @@ impl Run {
             None,
         )
         .unwrap();
-        let mut world = NarratedWorld::from_here(world);
+        let mut world = ClusterBackend::from(NarratedWorld::from_here(world));
         if let Some(repair) = repair {
             world.command(repair.clone()).unwrap();
         }
