@@ -1,6 +1,5 @@
 //! `raft-play run`: runs a cluster without a screen.
 
-use raft_play_screen::cluster::session::Playable;
 mod line;
 mod long_notes;
 mod output;

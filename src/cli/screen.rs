@@ -16,9 +16,7 @@ use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::app::line_runner::run_startup_lines;
 use raft_play_screen::app::start::new_observer_app;
 use raft_play_screen::app::{App, Repeat, Start};
-use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::observed::ObservedWorld;
-use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::speed::{Speed, parse_speed};
 use raft_play_screen::hosts::event_loop::{CLOCK, ScreenError, ScreenOptions, play};
 use raft_play_screen::hosts::repl::{ReplOptions, run_repl};
@@ -246,9 +244,8 @@ fn run_app(
     let temp_dir = args.data_dir.is_none().then(tempfile::tempdir);
     let files = build_simulated_files(args, save_folders.clone(), replayed);
     let slots: Arc<dyn Slots> = Arc::new(save_folders);
-    let mut app =
-        App::<ClusterBackend>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
-            .map_err(convert_open_error)?;
+    let mut app = App::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
+        .map_err(convert_open_error)?;
 
     // Apply the options to the opened cluster.
     if let Some(slide) = slide {
@@ -311,7 +308,7 @@ fn run_app(
 }
 
 /// Returns true if the app shows slides that are not part of the course.
-fn is_giving_lecture<W: Playable>(app: &App<W>) -> bool {
+fn is_giving_lecture(app: &App) -> bool {
     app.next_turn().is_some() && app.frame_input().view.course.is_none()
 }
 
@@ -327,7 +324,7 @@ fn no_terminal_error(missing: Missing, headless_command: String) -> CliError {
 
 /// Mirrors the servers' disks to a temporary folder. Shows a warning if the folder could not be
 /// created or used.
-fn mirror_disks_or_warn(app: &mut App<ClusterBackend>, temp_dir: &io::Result<TempDir>) {
+fn mirror_disks_or_warn(app: &mut App, temp_dir: &io::Result<TempDir>) {
     let result = match temp_dir {
         Ok(folder) => app.mirror_to_temporary(folder.path().to_owned()),
         Err(error) => Err(error.to_string()),
@@ -341,10 +338,7 @@ fn mirror_disks_or_warn(app: &mut App<ClusterBackend>, temp_dir: &io::Result<Tem
 }
 
 /// Makes the app play a replayed log up to its failed test, or else its first violation or its end.
-fn schedule_fast_forward_to_failure<W: Playable>(
-    app: &mut App<W>,
-    replayed: &ReplayedCluster,
-) -> Result<(), CliError> {
+fn schedule_fast_forward_to_failure(app: &mut App, replayed: &ReplayedCluster) -> Result<(), CliError> {
     let stop_time = if let Some(failure_time) = replayed.fails_at {
         app.mark_run_as_failed();
         failure_time
@@ -358,7 +352,7 @@ fn schedule_fast_forward_to_failure<W: Playable>(
 }
 
 /// Makes the app play all events up to and including the time `until` when it starts.
-fn schedule_fast_forward<W: Playable>(app: &mut App<W>, until: VirtualTime) {
+fn schedule_fast_forward(app: &mut App, until: VirtualTime) {
     app.repeat_later(Repeat {
         until,
         events: u32::MAX,
@@ -397,7 +391,7 @@ fn validate_opening(
 
     // Open it in an app that is dropped at once.
     let files = build_simulated_files(args, save_folders, None);
-    App::<ClusterBackend>::showing(opening, files, None, None, start_options).map_err(convert_open_error)?;
+    App::showing(opening, files, None, None, start_options).map_err(convert_open_error)?;
     Ok(())
 }
 
@@ -544,7 +538,7 @@ fn find_locale(env_var: impl Fn(&str) -> Option<String>) -> Option<String> {
 }
 
 /// Suggests `--ascii` in East Asian locales, where terminals may draw our symbols two columns wide.
-fn warn_about_wide_symbols<W: Playable>(app: &mut App<W>) {
+fn warn_about_wide_symbols(app: &mut App) {
     if !app.frame_input().view.ascii && has_east_asian_locale(read_env_var) {
         app.warn("If the picture looks torn, start with --ascii.");
     }

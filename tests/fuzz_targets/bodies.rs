@@ -15,7 +15,6 @@ use raft_play_files::save;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{Save, SaveFolders};
 use raft_play_screen::app::{App, Start};
-use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
@@ -260,8 +259,7 @@ pub fn text_on_screen(data: &[u8]) {
     // Nothing is saved, so the folder stays as it is.
     let files = SimulatedFiles::blank(SaveFolders::new(".", None), HostKind::Inline);
     let opening = Opening::Run(Box::new(run.into()));
-    let mut app = App::<ClusterBackend>::showing(opening, files, None, None, Start::default())
-        .expect("parsing has tried it");
+    let mut app = App::showing(opening, files, None, None, Start::default()).expect("parsing has tried it");
     app.update(Action::Do(Command::Propose { to: None, command }));
     app.update(Action::Words("wait 60ms".to_owned()));
 

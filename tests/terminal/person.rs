@@ -16,7 +16,6 @@ use raft_play::playground::HostKind;
 use raft_play_files::save::folders::outputs::WrittenOutput;
 use raft_play_files::save::{Overwrite, SavedRun};
 use raft_play_screen::app::{App, Start};
-use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::hosts::event_loop::{ScreenOptions, play};
 use raft_play_screen::hosts::terminal::Mouse;
@@ -531,8 +530,7 @@ pub fn play_until_panic() {
         is_paused: true,
         ..Start::default()
     };
-    let mut app =
-        App::<ClusterBackend>::showing(Opening::New(Some(3), None), files, None, None, start).unwrap();
+    let mut app = App::showing(Opening::New(Some(3), None), files, None, None, start).unwrap();
     let options = ScreenOptions {
         log: None,
         mouse: Mouse::Captured,

@@ -194,7 +194,7 @@ const WORK_LIMIT: Duration = Duration::from_millis(12);
 /// Number of servers in a new cluster.
 const DEFAULT_NODE_COUNT: u64 = 5;
 
-type PageApp = App<ClusterBackend>;
+type PageApp = App;
 
 /// The playground as a JavaScript class. The module documentation lists its methods.
 #[wasm_bindgen]

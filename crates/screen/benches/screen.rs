@@ -13,7 +13,6 @@ use std::time::{Duration, Instant};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::SaveFolders;
 use raft_play_screen::app::{App, Start};
-use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
@@ -22,8 +21,6 @@ use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-
-type Playground = ClusterBackend;
 
 const SIZE: Size = Size {
     width: 200,
@@ -94,8 +91,7 @@ fn measure_lecture_opening() {
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
-            App::<ClusterBackend>::showing(opening, files, None, None, Start::default())
-                .expect("the lecture plays");
+            App::showing(opening, files, None, None, Start::default()).expect("the lecture plays");
             started.elapsed()
         };
         report_durations(
@@ -161,7 +157,7 @@ const NORMAL_SPEED: Speed = Speed::Times {
 const MANY_MESSAGES: [&str; 3] = ["timeout 4000..6000", "latency 800..900", "workload 15"];
 
 /// Measures jumps to scattered moments between the start of the run and `end`.
-fn measure_jumps(app: &mut App<Playground>, end: VirtualTime) {
+fn measure_jumps(app: &mut App, end: VirtualTime) {
     let mut durations = Vec::new();
     for jump in 1..=JUMPS {
         // 61 and 100 have no common factor, so the jumps reach every hundredth of the hour once.
@@ -175,7 +171,7 @@ fn measure_jumps(app: &mut App<Playground>, end: VirtualTime) {
 }
 
 /// Measures drawing, and simulating 1 ms before each frame.
-fn measure_frames(name: &str, app: &mut App<Playground>) {
+fn measure_frames(name: &str, app: &mut App) {
     let help = keymap::help();
     let backend = TestBackend::new(SIZE.width, SIZE.height);
     let mut terminal = Terminal::new(backend).expect("a terminal in memory does not fail");
@@ -235,7 +231,7 @@ fn read_resident_memory() -> Option<u64> {
     Some(kilobytes * 1024)
 }
 
-fn start_app() -> App<Playground> {
+fn start_app() -> App {
     // The benchmark saves nothing, so the folder stays as it is.
     let files = SimulatedFiles::blank(SaveFolders::new(".", None), HostKind::Threads);
     let start = Start {

@@ -26,7 +26,7 @@ use self::free::FreePlay;
 use self::lecture::LectureActivity;
 use self::playback::NextTurn;
 use self::task::TaskActivity;
-use crate::cluster::session::{Playable, RewindableCluster, Ticked};
+use crate::cluster::session::{RewindableCluster, Ticked};
 use crate::cluster::story::TimeDirection;
 use crate::state::opening::Opening;
 use crate::state::slide::ShownSlide;
@@ -139,11 +139,7 @@ impl UserActivity {
 
     /// Plays one frame of a scene's step or a lecture's slide, at a pace that follows its news. Returns
     /// `None` if neither is being played.
-    pub(crate) fn play_frame<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        wall_time: Duration,
-    ) -> Option<Ticked> {
+    pub(crate) fn play_frame(&mut self, cx: &mut Workspace, wall_time: Duration) -> Option<Ticked> {
         let pace = match self {
             Self::Free(free) => free.playback.pace_mut()?,
             Self::Lecture(lecture) if lecture.playback.is_playing() => &mut lecture.pace,
@@ -168,11 +164,7 @@ impl UserActivity {
     }
 
     /// Goes to the next or the previous note.
-    pub(crate) fn go_to_adjacent_note_or_slide<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        direction: TimeDirection,
-    ) {
+    pub(crate) fn go_to_adjacent_note_or_slide(&mut self, cx: &mut Workspace, direction: TimeDirection) {
         match self {
             Self::Free(free) => free.go_to_adjacent_note(cx, direction),
             Self::Task(task) => notes::turn_note(&task.guide, cx, direction),
@@ -185,7 +177,7 @@ impl UserActivity {
 
     /// Updates the activity's notes, panels and timers. Must be called after each tick with the
     /// tick's `wall_time`, and after each user action with `None`.
-    pub(crate) fn update<W: Playable>(&mut self, cx: &mut Workspace<W>, wall_time: Option<Duration>) {
+    pub(crate) fn update(&mut self, cx: &mut Workspace, wall_time: Option<Duration>) {
         match self {
             Self::Free(free) => free.update(cx, wall_time),
             Self::Task(task) => task.advance_notes_and_regrade(cx, wall_time),
@@ -198,7 +190,7 @@ impl UserActivity {
 
     /// Lets the activity react to the reason why a tick stopped, such as a violation. Returns false
     /// if the activity leaves that to the application.
-    pub(crate) fn handle_tick_result<W: Playable>(&mut self, cx: &mut Workspace<W>, ticked: Ticked) -> bool {
+    pub(crate) fn handle_tick_result(&mut self, cx: &mut Workspace, ticked: Ticked) -> bool {
         // A step that is being played shows a violation, but doesn't stop for it.
         if ticked == Ticked::Violation && self.is_playing_note() {
             cx.view.violation = cx.session.violation();
@@ -216,11 +208,7 @@ impl UserActivity {
 
     /// Moves on if the current note's condition or goal is met. Must be called after the cluster's
     /// time has advanced.
-    pub(crate) fn advance_if_note_or_goal_is_done<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        ticked: Ticked,
-    ) {
+    pub(crate) fn advance_if_note_or_goal_is_done(&mut self, cx: &mut Workspace, ticked: Ticked) {
         let is_goal_met = ticked == Ticked::Goal;
         match self {
             Self::Free(free) => free.follow_time(cx, is_goal_met),
@@ -244,7 +232,7 @@ impl UserActivity {
     }
 
     /// Starts to watch the current note, if it is new. Must be called before the cluster can change.
-    pub(crate) fn watch_current_note<W: Playable>(&mut self, cx: &Workspace<W>) {
+    pub(crate) fn watch_current_note(&mut self, cx: &Workspace) {
         match self {
             Self::Free(free) if free.first_steps.is_none() => free.playback.watch_current_note(cx),
             Self::Task(task) => notes::watch_current_note(&mut task.guide, cx),
@@ -265,7 +253,7 @@ impl UserActivity {
     }
 
     /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
-    pub(crate) fn is_editing_logs<W: Playable>(&self, session: &RewindableCluster<W>) -> bool {
+    pub(crate) fn is_editing_logs(&self, session: &RewindableCluster) -> bool {
         let history_position = session.history_position();
         let (_, _, end_of_branch) = session.position_and_branch_end();
         let is_untouched = end_of_branch.commands == 0
@@ -293,9 +281,9 @@ impl UserActivity {
     }
 
     /// Returns the open Markdown lecture, unless the user has changed its cluster.
-    pub(crate) fn unchanged_markdown_lecture<W: Playable>(
+    pub(crate) fn unchanged_markdown_lecture(
         &self,
-        session: &RewindableCluster<W>,
+        session: &RewindableCluster,
     ) -> Option<&OpenMarkdownLecture> {
         match self {
             Self::Lecture(lecture) if session.user_action_count() == 0 => lecture.markdown(),

@@ -35,7 +35,6 @@ use self::windows::InputHistories;
 pub use crate::activity::place::ActivityPlace;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::Playable;
 use crate::cluster::speed::Speed;
 use crate::input::keymap::{self, KeyHint};
 use crate::state::overlay::Mode;
@@ -45,8 +44,8 @@ use crate::workspace::Workspace;
 pub use crate::workspace::pending::AppRequest;
 
 /// The application: a cluster, the user's view of it, and the saves.
-pub struct App<W: Playable> {
-    pub(crate) workspace: Workspace<W>,
+pub struct App {
+    pub(crate) workspace: Workspace,
     pub(crate) navigator: Navigator,
     input_histories: InputHistories,
 
@@ -80,7 +79,7 @@ pub struct Start {
     pub place: Option<ActivityPlace>,
 }
 
-impl<W: Playable> App<W> {
+impl App {
     /// Returns the cluster at the current moment. While a step is explained, the frame shows an earlier one.
     pub fn cluster(&self) -> &ClusterView {
         self.workspace.session.cluster()

@@ -23,8 +23,6 @@ use crate::store::simulated::SimulatedFiles;
 /// Wall-clock time between two frames.
 const FRAME_MILLIS: u64 = 33;
 
-pub(crate) type TestWorld = ClusterBackend;
-
 /// Returns the options of an in-memory cluster with the default settings.
 pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
     WorldOptions {
@@ -37,14 +35,14 @@ pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
 }
 
 /// Creates a simulated cluster with a narrator, but without an application around it.
-pub(crate) fn new_world(nodes: u64, seed: u64) -> TestWorld {
+pub(crate) fn new_world(nodes: u64, seed: u64) -> ClusterBackend {
     let world = World::<KeyValue>::new(world_options(nodes, seed)).map(Simulation::from);
     NarratedWorld::from_the_start(world.expect("a world in memory starts")).into()
 }
 
 /// The application under test and its files. The methods simulate a user's input.
 pub(crate) struct Keyboard {
-    pub(crate) app: App<TestWorld>,
+    pub(crate) app: App,
     pub(crate) store: MemoryStore,
 }
 

@@ -14,7 +14,8 @@ use ratatui::layout::Rect;
 use self::autosave::AutosaveState;
 use self::pending::{AppRequest, BackgroundSave, PendingHostOutput, PendingRunReplay};
 use self::toast::ToastState;
-use crate::cluster::session::{Playable, RewindableCluster, SessionHistoryRecovery};
+use crate::cluster::backend::ClusterBackend;
+use crate::cluster::session::{RewindableCluster, SessionHistoryRecovery};
 use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
 use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
@@ -30,11 +31,11 @@ const DEFAULT_SIZE: Size = Size {
 };
 
 /// A cluster, the user's view of it, and its saves.
-pub(crate) struct Workspace<W: Playable> {
+pub(crate) struct Workspace {
     /// The cluster, with its Story and its history.
-    pub(crate) session: RewindableCluster<W>,
+    pub(crate) session: RewindableCluster,
     /// The running recovery of an opened save's history. Time stands still until it has finished.
-    pub(crate) recovery: Option<Box<SessionHistoryRecovery<W>>>,
+    pub(crate) recovery: Option<Box<SessionHistoryRecovery>>,
     /// The run of a script or a share code, until `App::catch_up` has replayed it.
     pub(crate) pending_run_replay: PendingRunReplay,
     /// The number in the last proposal of `Action::ProposeNext`.
@@ -49,15 +50,15 @@ pub(crate) struct Workspace<W: Playable> {
     /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
     pub(crate) is_laid_out_by_host: bool,
 
-    pub(crate) files: Box<dyn ScreenFiles<W>>,
+    pub(crate) files: Box<dyn ScreenFiles>,
     pub(crate) autosave: AutosaveState,
     pub(crate) background_save: Option<BackgroundSave>,
     pub(crate) host_output: PendingHostOutput,
 }
 
-impl<W: Playable> Workspace<W> {
+impl Workspace {
     /// Creates a workspace whose current state counts as saved.
-    pub(crate) fn new(session: RewindableCluster<W>, view: View, files: Box<dyn ScreenFiles<W>>) -> Self {
+    pub(crate) fn new(session: RewindableCluster, view: View, files: Box<dyn ScreenFiles>) -> Self {
         let mut workspace = Self {
             session,
             recovery: None,
@@ -138,7 +139,7 @@ impl<W: Playable> Workspace<W> {
     }
 
     /// Starts a session for `world`. It inherits the settings and the files of the current session.
-    fn replace_session(&mut self, world: W) {
+    fn replace_session(&mut self, world: ClusterBackend) {
         // The last story lines of the old session would be lost otherwise.
         self.flush_story_to_journal();
 

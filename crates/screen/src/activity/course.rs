@@ -27,7 +27,7 @@ pub(super) use self::place::CoursePlace;
 pub(crate) use self::tools::restore_default_rules_and_timers;
 use super::lecture::LectureActivity;
 use super::playback::{ScenePlayback, SlidePosition};
-use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::session::Ticked;
 use crate::cluster::story::TimeDirection;
 use crate::levels::attack::{AttemptState, LevelAttempt};
 use crate::levels::game::LevelMove;
@@ -123,8 +123,8 @@ fn required_tool(step: &CourseStep) -> Option<(Tool, Option<NodeId>)> {
 impl CourseActivity {
     /// Starts the activity at `start`, the indices of a chapter and a step. The screen must already
     /// show the initial cluster of that chapter.
-    pub(crate) fn start_at<W: Playable>(
-        cx: &mut Workspace<W>,
+    pub(crate) fn start_at(
+        cx: &mut Workspace,
         kind: CourseActivityKind,
         course: Course,
         start: (usize, usize),
@@ -202,7 +202,7 @@ impl CourseActivity {
 
     /// Skips to the end of the step or the turn that is playing. Neither could resume in its middle
     /// after another cluster was shown.
-    pub(crate) fn skip_to_step_end<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn skip_to_step_end(&mut self, cx: &mut Workspace) {
         if self.playback.is_playing() {
             self.playback.skip_to_end_of_note(cx);
         }
@@ -264,7 +264,7 @@ impl CourseActivity {
     }
 
     /// Moves the playback one position forward or back.
-    pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut Workspace<W>, direction: TimeDirection) {
+    pub(super) fn step_playback(&mut self, cx: &mut Workspace, direction: TimeDirection) {
         let was_at_unplayed_step = self.playback.has_unplayed_note();
         self.playback.go_to_adjacent_position(cx, direction);
         if direction == TimeDirection::Back || !self.is_story() {
@@ -284,11 +284,7 @@ impl CourseActivity {
     }
 
     /// Handles an action of the learner. An open list gets the action before the step does.
-    pub(crate) fn handle_action<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        action: Learn,
-    ) -> CourseResult {
+    pub(crate) fn handle_action(&mut self, cx: &mut Workspace, action: Learn) -> CourseResult {
         let Some(panel) = cx.view.course.clone() else {
             return Ok(None);
         };
@@ -322,11 +318,7 @@ impl CourseActivity {
         Ok(None)
     }
 
-    fn go_to_chapter<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        chapter_index: usize,
-    ) -> Result<(), String> {
+    fn go_to_chapter(&mut self, cx: &mut Workspace, chapter_index: usize) -> Result<(), String> {
         // Reset the step's state even if the learner is already at the start of this chapter.
         self.tracked_step = None;
 
@@ -338,12 +330,7 @@ impl CourseActivity {
     }
 
     /// Dispatches an action that no open list has consumed.
-    fn handle_step_action<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        action: Learn,
-        panel: &Panel,
-    ) -> CourseResult {
+    fn handle_step_action(&mut self, cx: &mut Workspace, action: Learn, panel: &Panel) -> CourseResult {
         // A level's hint stays while the learner selects a server, or asks for the next hint.
         let keeps_hint = self.attempt.is_some() && matches!(action, Learn::Number(_) | Learn::Hint);
         if !keeps_hint {
@@ -393,7 +380,7 @@ impl CourseActivity {
 
     /// Handles `Enter`: returns to the planned state, or continues. Shows a hint if the step needs
     /// another action first.
-    fn handle_next_button<W: Playable>(&mut self, cx: &mut Workspace<W>, panel: &Panel) -> CourseResult {
+    fn handle_next_button(&mut self, cx: &mut Workspace, panel: &Panel) -> CourseResult {
         if self.has_deviated_from_step(cx) {
             self.playback.restore_position(cx, self.playback.position)?;
             return Ok(None);
@@ -415,7 +402,7 @@ impl CourseActivity {
 
     /// Handles “Back”: withdraws a prediction whose task is still to be done, or else goes back one
     /// position.
-    fn handle_back_button<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    fn handle_back_button(&mut self, cx: &mut Workspace) -> Result<(), String> {
         let phase = self.step_phase();
         let has_deviated = self.has_deviated_from_step(cx);
 
@@ -440,7 +427,7 @@ impl CourseActivity {
     }
 
     /// Handles “Show me”: plays the step for the learner, or replays it if it is done.
-    fn handle_show_me<W: Playable>(&mut self, cx: &mut Workspace<W>, panel: &Panel) -> Result<(), String> {
+    fn handle_show_me(&mut self, cx: &mut Workspace, panel: &Panel) -> Result<(), String> {
         let phase = self.step_phase();
         if phase == CourseStepPhase::Predicting && self.current_exercise().is_some() {
             self.shows_hint = true;
@@ -463,7 +450,7 @@ impl CourseActivity {
     }
 
     /// Records the choice with this number, from 1. Shows a hint if there is no such choice.
-    fn choose_prediction<W: Playable>(&mut self, cx: &mut Workspace<W>, number: usize, panel: &Panel) {
+    fn choose_prediction(&mut self, cx: &mut Workspace, number: usize, panel: &Panel) {
         if !(1..=panel.choices.len()).contains(&number) {
             self.shows_hint = true;
             return;
@@ -482,12 +469,7 @@ impl CourseActivity {
 
     /// Plays the step if its task asks for this tool on the selected server. Otherwise lets the
     /// learner experiment with the tool.
-    fn use_tool_in_step<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        tool: Tool,
-        panel: &Panel,
-    ) -> Result<(), String> {
+    fn use_tool_in_step(&mut self, cx: &mut Workspace, tool: Tool, panel: &Panel) -> Result<(), String> {
         let is_introduced = panel.tools.contains(&tool.button());
         if !is_introduced {
             self.shows_hint = true;
@@ -519,7 +501,7 @@ impl CourseActivity {
 
     /// Continues with what follows the chapter: the next chapter, the map, a new quiz, the
     /// playground or the lecture.
-    fn continue_after_chapter<W: Playable>(&mut self, cx: &mut Workspace<W>) -> CourseResult {
+    fn continue_after_chapter(&mut self, cx: &mut Workspace) -> CourseResult {
         let next_chapter = self.playback.position.scene + 1;
         let chapter_count = self.course().chapters.len();
 
@@ -547,7 +529,7 @@ impl CourseActivity {
 
     /// Handles a tick that has reached its goal or found a violation. Returns false if the screen
     /// must handle the tick instead.
-    pub(super) fn handle_tick_outcome<W: Playable>(&mut self, cx: &mut Workspace<W>, ticked: Ticked) -> bool {
+    pub(super) fn handle_tick_outcome(&mut self, cx: &mut Workspace, ticked: Ticked) -> bool {
         match (ticked, &mut self.attempt) {
             _ if self.playback.is_playing() => return false,
             // A turn of a level has ended.
@@ -567,7 +549,7 @@ impl CourseActivity {
     }
 
     /// Rebuilds the panel. Stores the progress if the learner has reached another step.
-    pub(super) fn refresh_step_and_panel<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn refresh_step_and_panel(&mut self, cx: &mut Workspace) {
         let current_step = Some((self.playback.position.scene, self.playback.position.note));
         if self.tracked_step != current_step {
             self.enter_step(cx);
@@ -592,7 +574,7 @@ impl CourseActivity {
 
     /// Clears the state of the previous step, starts the level if there is one, and stores the
     /// learner's new position.
-    fn enter_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn enter_step(&mut self, cx: &mut Workspace) {
         let chapter_index = self.playback.position.scene;
         let step_number = self.playback.position.note + 1;
 
@@ -626,7 +608,7 @@ impl CourseActivity {
 
     /// Stores that the chapter of a lesson is finished, once the learner has done its last step. A level
     /// is finished by its win.
-    fn record_finished_chapter<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn record_finished_chapter(&mut self, cx: &mut Workspace) {
         let is_own_work = self.searched_chapter.is_none() && !self.has_skipped_work;
         if !is_own_work || self.attempt.is_some() || !self.is_at_chapter_end() {
             return;
@@ -652,7 +634,7 @@ impl CourseActivity {
 
     /// Selects the server that the step's task names. If the learner then selects another server,
     /// that selection stays.
-    fn select_task_server<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn select_task_server(&mut self, cx: &mut Workspace) {
         let CourseStepPhase::Acting(_, Some(server)) = self.step_phase() else {
             return;
         };
@@ -671,7 +653,7 @@ impl CourseActivity {
     }
 
     /// True if the learner has tried something that the step did not ask for.
-    fn has_deviated_from_step<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    fn has_deviated_from_step(&self, cx: &Workspace) -> bool {
         // The cluster runs by itself here, so only the learner's commands count.
         if self.is_awaiting_first_command() {
             return cx.session.user_action_count() > 0;
@@ -680,7 +662,7 @@ impl CourseActivity {
     }
 
     /// Forgets what the learner has finished, and restarts the course.
-    fn reset_progress<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    fn reset_progress(&mut self, cx: &mut Workspace) -> Result<(), String> {
         self.progress = Progress::default();
         self.searched_chapter = None;
 
@@ -692,7 +674,7 @@ impl CourseActivity {
         self.go_to_chapter(cx, 0)
     }
 
-    fn store_progress<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn store_progress(&mut self, cx: &mut Workspace) {
         if !self.should_store_progress {
             return;
         }

@@ -9,7 +9,6 @@ use raft_simulator::playground::BranchId;
 use super::lecture::LectureActivity;
 use super::notes::{self, NotePlayback};
 use super::playback::NextTurn;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::first_steps::FirstSteps;
 use crate::state::overlay::Mode;
@@ -94,11 +93,7 @@ impl FreePlay {
     }
 
     /// Handles `PgDn` or `PgUp`.
-    pub(super) fn go_to_adjacent_note<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        direction: TimeDirection,
-    ) {
+    pub(super) fn go_to_adjacent_note(&mut self, cx: &mut Workspace, direction: TimeDirection) {
         if self.first_steps.is_some() {
             notes::turn_note(&Guide::default(), cx, direction);
         } else {
@@ -107,11 +102,7 @@ impl FreePlay {
     }
 
     /// Marks the current branch as an answer to "Can this happen?", and shows `steps` as its notes.
-    pub(crate) fn attach_answer_notes_to_branch<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        steps: Vec<SceneNote>,
-    ) {
+    pub(crate) fn attach_answer_notes_to_branch(&mut self, cx: &mut Workspace, steps: Vec<SceneNote>) {
         if self.first_steps.is_some() {
             self.first_steps = None;
             cx.view.notes = Notes::default();
@@ -126,7 +117,7 @@ impl FreePlay {
     }
 
     /// Swaps the notes on the screen if the user has entered or left the branch of an answer.
-    fn show_notes_of_current_branch<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn show_notes_of_current_branch(&mut self, cx: &mut Workspace) {
         // A branch inherits the notes of its nearest ancestor that is an answer.
         let lineage = cx.session.branch_lineage(cx.session.history_position().branch);
         let answer_index = lineage.iter().find_map(|branch| self.find_answer(*branch));
@@ -173,7 +164,7 @@ impl FreePlay {
 
     /// Updates the notes after a user action, when `wall_time` is `None`. After a tick, only keeps
     /// the clock of an interrupted lecture running.
-    pub(super) fn update<W: Playable>(&mut self, cx: &mut Workspace<W>, wall_time: Option<Duration>) {
+    pub(super) fn update(&mut self, cx: &mut Workspace, wall_time: Option<Duration>) {
         if let Some(lecture) = &mut self.lecture {
             lecture.add_elapsed_time(wall_time.unwrap_or_default());
         }
@@ -196,7 +187,7 @@ impl FreePlay {
 
     /// Shows the next note or first-steps hint if the current one is over. Must be called after the
     /// cluster's time has advanced.
-    pub(super) fn follow_time<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
+    pub(super) fn follow_time(&mut self, cx: &mut Workspace, is_goal_met: bool) {
         if self.first_steps.is_some() {
             self.advance_first_steps(cx);
         } else {
@@ -205,7 +196,7 @@ impl FreePlay {
     }
 
     /// Shows the next first-steps hint if the user has followed the current one.
-    fn advance_first_steps<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn advance_first_steps(&mut self, cx: &mut Workspace) {
         let Some(first_steps) = &mut self.first_steps else {
             return;
         };

@@ -16,7 +16,6 @@ use self::editing::WatchedFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
 use super::pace::SlidePace;
 use super::playback::{ScenePlayback, position_of_linked_slide};
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
@@ -57,7 +56,7 @@ pub(super) struct LecturePlace {
 
 impl LectureActivity {
     /// Begins a lecture. The screen must show the start of its first part.
-    pub(crate) fn begin<W: Playable>(cx: &mut Workspace<W>, prepared: PreparedLecture) -> Self {
+    pub(crate) fn begin(cx: &mut Workspace, prepared: PreparedLecture) -> Self {
         let playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.start_indices);
         let watched_file = match &prepared.markdown {
             Some(markdown) => WatchedFile::from_markdown(markdown, cx.view.host),
@@ -94,7 +93,7 @@ impl LectureActivity {
     }
 
     /// Warns the lecturer if the audience won't see the slides as they were written.
-    fn warn_about_content_problems<W: Playable>(&self, cx: &mut Workspace<W>) {
+    fn warn_about_content_problems(&self, cx: &mut Workspace) {
         if self.is_self_study() {
             return;
         }
@@ -128,7 +127,7 @@ impl LectureActivity {
         }
     }
 
-    pub(super) fn restore_place<W: Playable>(&mut self, cx: &mut Workspace<W>, place: LecturePlace) {
+    pub(super) fn restore_place(&mut self, cx: &mut Workspace, place: LecturePlace) {
         self.elapsed = place.elapsed;
         self.chosen_answer = place.chosen_answer;
         self.rebuild_shown_slide();
@@ -141,7 +140,7 @@ impl LectureActivity {
     }
 
     /// True if every copy of the program has this lecture under its name.
-    pub(crate) fn is_included<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(crate) fn is_included(&self, cx: &Workspace) -> bool {
         let name = &self.playback.source.name;
         match &self.markdown {
             Some(markdown) => find_included_lecture_text(name) == Some(&markdown.text),
@@ -158,11 +157,7 @@ impl LectureActivity {
     }
 
     /// Jumps to the slide that a link names, and restores its cluster.
-    pub(crate) fn go_to_slide<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        address: SlideAddress,
-    ) -> Result<(), FileError> {
+    pub(crate) fn go_to_slide(&mut self, cx: &mut Workspace, address: SlideAddress) -> Result<(), FileError> {
         let playback = &mut self.playback;
         let indices = resolve_slide_link(&playback.source, &mut playback.scenes, address.numbers)?;
         playback.position = position_of_linked_slide(&playback.scenes, indices);
@@ -211,7 +206,7 @@ impl LectureActivity {
     }
 
     /// Shows the current slide again, after something else was on the screen.
-    pub(crate) fn resume<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn resume(&mut self, cx: &mut Workspace) {
         cx.view.presents = !self.is_self_study();
         if let Err(error) = self.playback.restore_position(cx, self.playback.position) {
             cx.show_error(error);
@@ -255,11 +250,7 @@ impl LectureActivity {
     }
 
     /// Handles `PgDn` or `PgUp`. The first call starts the lecture's clock.
-    pub(super) fn go_to_adjacent_slide<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        direction: TimeDirection,
-    ) {
+    pub(super) fn go_to_adjacent_slide(&mut self, cx: &mut Workspace, direction: TimeDirection) {
         self.elapsed.get_or_insert(Duration::ZERO);
         self.pace = SlidePace::new(self.playback.end_of_next_run());
 
@@ -281,7 +272,7 @@ impl LectureActivity {
     }
 
     /// Ends the slide that is playing if its goal is met or its deadline has passed.
-    pub(super) fn finish_slide_if_over<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
+    pub(super) fn finish_slide_if_over(&mut self, cx: &mut Workspace, is_goal_met: bool) {
         let has_finished = self.playback.finish_note_if_over(cx, is_goal_met);
         if has_finished {
             self.send_speaker_notes(cx);
@@ -290,7 +281,7 @@ impl LectureActivity {
 
     /// Advances the lecture's clock, reloads an edited lecture file, and refreshes the slide.
     /// `wall_time` is the duration of a tick, or `None` after a user action.
-    pub(super) fn update<W: Playable>(&mut self, cx: &mut Workspace<W>, wall_time: Option<Duration>) {
+    pub(super) fn update(&mut self, cx: &mut Workspace, wall_time: Option<Duration>) {
         let wall_time = wall_time.unwrap_or_default();
         self.add_elapsed_time(wall_time);
         self.reload_markdown_if_edited(cx, wall_time);
@@ -312,7 +303,7 @@ impl LectureActivity {
     }
 
     /// Updates the speaker notes in the other window.
-    pub(crate) fn send_speaker_notes<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn send_speaker_notes(&mut self, cx: &mut Workspace) {
         if self.is_self_study() {
             return;
         }

@@ -9,13 +9,12 @@ use raft_play_files::lesson::Guide;
 
 pub(crate) use self::playback::NotePlayback;
 pub(super) use self::playback::can_go_forward;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::view::Pace;
 use crate::workspace::Workspace;
 
 /// Lets the guide watch the current note's condition. Must be called before the cluster can change.
-pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &Workspace<W>) {
+pub(super) fn watch_current_note(guide: &mut Guide, cx: &Workspace) {
     let notes = &cx.view.notes;
     guide.look(cx.session.cluster());
     guide.watch_step(&notes.steps, notes.current, cx.session.commands().len());
@@ -23,9 +22,9 @@ pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &Workspace<
 
 /// Shows the next note if the condition of the current one is met, and returns true in that case.
 /// `has_time_passed` is true if the cluster has run since the last call.
-pub(super) fn advance_note_if_condition_met<W: Playable>(
+pub(super) fn advance_note_if_condition_met(
     guide: &mut Guide,
-    cx: &mut Workspace<W>,
+    cx: &mut Workspace,
     has_time_passed: bool,
 ) -> bool {
     // While time runs, the guide is checked after each event. Another check between two events would
@@ -59,7 +58,7 @@ pub(super) fn advance_note_if_condition_met<W: Playable>(
 }
 
 /// Says why time has stopped, and how to go on.
-fn announce_next_note<W: Playable>(cx: &mut Workspace<W>) {
+fn announce_next_note(cx: &mut Workspace) {
     // Letting time run could change what the note describes, or give its answer away. But in a task,
     // the notes play nothing.
     let notes = &cx.view.notes;
@@ -82,7 +81,7 @@ fn announce_next_note<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Turns to the next or the previous note, and leaves the cluster as it is. If the notes are hidden,
 /// only shows them again.
-pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(super) fn turn_note(guide: &Guide, cx: &mut Workspace, direction: TimeDirection) {
     let notes = &mut cx.view.notes;
     if notes.steps.is_empty() {
         cx.show_notice("There are no notes");
@@ -109,7 +108,7 @@ pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, direc
 }
 
 /// Tells the user that there is no further note in the direction of `direction`.
-fn show_end_of_notes_notice<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+fn show_end_of_notes_notice(cx: &mut Workspace, direction: TimeDirection) {
     match direction {
         TimeDirection::Back => cx.show_notice("This is the first note."),
         TimeDirection::Forward => {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, VirtualTime};
 use raft_simulator::playground::{BarEnd, ClusterView, Condition, NodeView, RoleView};
 
-use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::session::Ticked;
 use crate::cluster::speed::{Rate, Speed};
 use crate::describe::request;
 use crate::workspace::Workspace;
@@ -94,11 +94,7 @@ impl SlidePace {
     }
 
     /// Advances the cluster for one frame. The longer there has been no news, the further it goes.
-    pub(super) fn advance_cluster_for_frame<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        wall_time: Duration,
-    ) -> Ticked {
+    pub(super) fn advance_cluster_for_frame(&mut self, cx: &mut Workspace, wall_time: Duration) -> Ticked {
         self.time_without_news += wall_time;
 
         // Speed up with more ticks, not with longer ones, so that the run can't jump over any news.
@@ -123,7 +119,7 @@ impl SlidePace {
     }
 
     /// Returns the speed for the next tick: the view's speed, unless a message must be watched.
-    fn choose_speed<W: Playable>(&self, cx: &Workspace<W>) -> Speed {
+    fn choose_speed(&self, cx: &Workspace) -> Speed {
         let cluster = cx.session.cluster();
 
         // Heartbeats usually pass quickly. But a read waits for them, and they can carry a commit.
@@ -157,7 +153,7 @@ impl SlidePace {
 }
 
 /// Counts the clients' reads on the screen that are still waiting for an answer.
-fn count_waiting_reads<W: Playable>(cx: &Workspace<W>) -> usize {
+fn count_waiting_reads(cx: &Workspace) -> usize {
     let requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
     requests
         .iter()

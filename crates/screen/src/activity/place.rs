@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 use super::UserActivity;
 use super::course::CoursePlace;
 use super::lecture::LecturePlace;
-use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 
 /// The version of the stored place. Release 0.2.0 stored version 1 without its number.
@@ -50,7 +49,7 @@ impl UserActivity {
     }
 
     /// Returns to `place` in an activity that has just been opened at the same address.
-    pub(crate) fn restore_place<W: Playable>(&mut self, cx: &mut Workspace<W>, place: ActivityPlace) {
+    pub(crate) fn restore_place(&mut self, cx: &mut Workspace, place: ActivityPlace) {
         // A later release has stored this place. The address still names the step.
         if place.version > PLACE_VERSION {
             return;

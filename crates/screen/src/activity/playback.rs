@@ -55,7 +55,6 @@ use raft_play_files::teaching::slides::{ClusterVisibility, LecturePart, LectureS
 use raft_simulator::playground::CommandError;
 use serde::Serialize;
 
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
@@ -103,7 +102,7 @@ pub enum NextTurn {
     End,
 }
 
-fn current_run_point<W: Playable>(cx: &Workspace<W>) -> RunPoint {
+fn current_run_point(cx: &Workspace) -> RunPoint {
     let cluster = cx.session.cluster();
     RunPoint {
         now: cluster.now,
@@ -124,10 +123,7 @@ pub(super) fn position_of_linked_slide(
 }
 
 /// Executes the commands of a slide, and sets the goal that it waits for.
-fn execute_slide_and_set_goal<W: Playable>(
-    cx: &mut Workspace<W>,
-    slide: &LectureSlide,
-) -> Result<(), String> {
+fn execute_slide_and_set_goal(cx: &mut Workspace, slide: &LectureSlide) -> Result<(), String> {
     let Some(run) = &slide.run else {
         return execute_note_and_set_goal(cx, &slide.note)
             .map_err(|error| format!("This note of the lecture can't be played: {error}"));
@@ -141,10 +137,7 @@ fn execute_slide_and_set_goal<W: Playable>(
 }
 
 /// Executes the commands of a note, and sets the goal that it waits for.
-pub(super) fn execute_note_and_set_goal<W: Playable>(
-    cx: &mut Workspace<W>,
-    note: &LectureNote,
-) -> Result<(), CommandError> {
+pub(super) fn execute_note_and_set_goal(cx: &mut Workspace, note: &LectureNote) -> Result<(), CommandError> {
     cx.session.go_on();
     cx.view.violation = None;
 
@@ -162,8 +155,8 @@ pub(super) fn execute_note_and_set_goal<W: Playable>(
 
 impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Begins at a scene and a note, by index. The screen must show the start of that scene.
-    pub(super) fn begin<W: Playable>(
-        cx: &mut Workspace<W>,
+    pub(super) fn begin(
+        cx: &mut Workspace,
         source: S,
         scenes: Vec<LecturePart>,
         indices: (usize, usize),
@@ -312,11 +305,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Goes to the next or the previous position. A failure is shown to the user.
-    pub(super) fn go_to_adjacent_position<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        direction: TimeDirection,
-    ) {
+    pub(super) fn go_to_adjacent_position(&mut self, cx: &mut Workspace, direction: TimeDirection) {
         if direction == TimeDirection::Forward && self.is_playing() {
             self.skip_to_end_of_note(cx);
             return;
@@ -333,7 +322,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Plays the current note, or else shows the next one. If the user has changed the cluster, the
     /// planned state is restored.
-    fn go_forward<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    fn go_forward(&mut self, cx: &mut Workspace) -> Result<(), String> {
         let is_disturbed = self.needs_cluster_restore(cx);
         if let Some(position) = self.find_position_to_play() {
             if is_disturbed {
@@ -363,7 +352,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Restores the current position if the cluster has changed. Otherwise goes to the previous one.
-    fn go_back<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    fn go_back(&mut self, cx: &mut Workspace) -> Result<(), String> {
         // A filler is played from the slide that it repeats, so return to that one.
         let is_playing_filler = self.is_playing() && self.current_slide().is_filler;
         if !is_playing_filler && (self.needs_cluster_restore(cx) || self.is_playing()) {
@@ -378,7 +367,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// True if the cluster must be restored before the playback can continue.
-    pub(super) fn needs_cluster_restore<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn needs_cluster_restore(&self, cx: &Workspace) -> bool {
         if self.planned_point.is_none() {
             return true;
         }
@@ -390,13 +379,13 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// True if the cluster is not where the playback has left it, with or without a script.
-    pub(super) fn has_cluster_changed<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn has_cluster_changed(&self, cx: &Workspace) -> bool {
         self.planned_point != Some(current_run_point(cx))
     }
 
     /// Executes the commands of the current note, and lets time run towards its goal. A note whose
     /// goal is met immediately also ends immediately.
-    fn play_current_note<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    fn play_current_note(&mut self, cx: &mut Workspace) -> Result<(), String> {
         let restarts_scene = self.current_note().again;
         if restarts_scene {
             self.open_scene(cx, self.position.scene, self.position.note + 1)?;
@@ -422,14 +411,14 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Runs to the end of the current note without animation.
-    pub(super) fn skip_to_end_of_note<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn skip_to_end_of_note(&mut self, cx: &mut Workspace) {
         cx.autosave_before_blocking();
         let is_goal_met = cx.session.finish_goal(self.goal_deadline.unwrap_or_default());
         self.finish_note(cx, is_goal_met);
     }
 
     /// Pauses, and shows the position that follows the played note.
-    fn pause_after_note<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn pause_after_note(&mut self, cx: &mut Workspace) {
         cx.session.forget_goal();
         cx.pause();
         self.goal_deadline = None;
@@ -474,7 +463,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Applies the view commands of the slide at `position`, such as `zoom` and `speed`. If no slide
     /// of the lecture has any, the lecturer's settings stay.
-    fn apply_view_settings<W: Playable>(&self, cx: &mut Workspace<W>, position: SlidePosition) {
+    fn apply_view_settings(&self, cx: &mut Workspace, position: SlidePosition) {
         let mut slides = self.scenes.iter().flat_map(|scene| &scene.slides);
         if slides.all(|slide| slide.view_commands.is_empty()) {
             return;
@@ -494,7 +483,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Plays the run that leads from a newly opened cluster to its first slide, without animation.
     /// `played_count` selects the cluster, because a slide can restart its scene.
-    fn play_setup_run<W: Playable>(&self, cx: &mut Workspace<W>, scene: usize, played_count: usize) {
+    fn play_setup_run(&self, cx: &mut Workspace, scene: usize, played_count: usize) {
         if let Some(setup) = self.scenes[scene].find_latest_cluster_setup(played_count) {
             cx.session.set_goal_from_run_segment(&setup.run);
             cx.session.finish_goal(setup.run.until);
@@ -503,11 +492,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Ends the note that is playing if its goal is met or its deadline has passed, and returns true
     /// in that case. Must be called after the cluster's time has advanced.
-    pub(super) fn finish_note_if_over<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        is_goal_met: bool,
-    ) -> bool {
+    pub(super) fn finish_note_if_over(&mut self, cx: &mut Workspace, is_goal_met: bool) -> bool {
         let Some(deadline) = self.goal_deadline else {
             return false;
         };
@@ -521,7 +506,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Ends the current note, and shows an error if its goal was not met.
-    fn finish_note<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
+    fn finish_note(&mut self, cx: &mut Workspace, is_goal_met: bool) {
         // Read the goal first, because ending the note can move on to the next one.
         let goal = match &self.current_note().until {
             Some(condition) => condition.to_string(),
@@ -539,9 +524,9 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Saves the user's work, and opens the cluster of a scene. A slide can restart its scene, so this
     /// opens the latest start within the first `played_count` slides.
-    pub(super) fn open_scene<W: Playable>(
+    pub(super) fn open_scene(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         scene: usize,
         played_count: usize,
     ) -> Result<(), String> {
@@ -569,9 +554,9 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Reopens the scene of `position`, and replays it up to that position.
-    pub(super) fn restore_position<W: Playable>(
+    pub(super) fn restore_position(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         position: SlidePosition,
     ) -> Result<(), String> {
         self.open_scene(cx, position.scene, position.count_done_steps())?;
@@ -581,7 +566,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Plays the slides before `position` without animation, and pauses there. The cluster must be
     /// at the latest start of the scene.
-    fn fast_forward_to<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
+    fn fast_forward_to(&mut self, cx: &mut Workspace, position: SlidePosition) {
         let played_slides = &self.scenes[position.scene].slides[..position.count_done_steps()];
         self.play_setup_run(cx, position.scene, played_slides.len());
 
@@ -603,7 +588,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Makes `position` the current one and shows its note. Doesn't run the cluster: its current state
     /// becomes the planned one.
-    fn show_position<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
+    fn show_position(&mut self, cx: &mut Workspace, position: SlidePosition) {
         self.position = position;
         self.planned_point = Some(current_run_point(cx));
         cx.view.violation = cx.session.violation();

@@ -6,7 +6,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
 
 use super::notes;
-use crate::cluster::session::{Playable, TimelinePoint};
+use crate::cluster::session::TimelinePoint;
 use crate::state::view::{Overlay, Pace};
 use crate::workspace::Workspace;
 
@@ -34,11 +34,7 @@ struct GradedState {
 impl TaskActivity {
     /// Advances the notes, and grades the run again if it has changed. `wall_time` is the duration
     /// of a tick, or `None` after a user action.
-    pub(super) fn advance_notes_and_regrade<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        wall_time: Option<Duration>,
-    ) {
+    pub(super) fn advance_notes_and_regrade(&mut self, cx: &mut Workspace, wall_time: Option<Duration>) {
         match wall_time {
             Some(wall_time) => self.time_since_grading += wall_time,
             None => {

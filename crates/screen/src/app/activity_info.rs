@@ -6,7 +6,6 @@ use super::App;
 use super::navigator::excursion;
 use crate::activity::UserActivity;
 use crate::activity::playback::NextTurn;
-use crate::cluster::session::Playable;
 use crate::state::overlay::Mode;
 use crate::state::view::Overlay;
 use crate::workspace::toast::CanThisHappenVerdict;
@@ -38,7 +37,7 @@ pub(crate) struct ActivityInfo {
 
 impl ActivityInfo {
     /// Describes the current activity and the open dialog for the web page.
-    pub(crate) fn from_app<W: Playable>(app: &App<W>) -> Self {
+    pub(crate) fn from_app(app: &App) -> Self {
         let cx = &app.workspace;
         let activity = &app.navigator.activity;
 

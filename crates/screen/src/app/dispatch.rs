@@ -19,7 +19,6 @@ use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use super::windows::{command_palette, routing, search, why};
 use super::{App, AppRequest, guards};
 use crate::cluster::filter::Filter;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::input::palette;
@@ -29,7 +28,7 @@ use crate::state::overlay::Mode;
 use crate::state::view::{Host, Pace};
 use crate::workspace::autosave::LeaveReason;
 
-impl<W: Playable> App<W> {
+impl App {
     /// Executes an action, and refreshes everything that depends on the cluster.
     pub fn update(&mut self, action: Action) {
         // These actions are not a response to the toast, so it stays.

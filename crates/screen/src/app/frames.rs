@@ -3,7 +3,6 @@
 use super::App;
 use super::handlers::exports;
 use super::windows::search;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::draw::draw_frame;
 use crate::draw::slide::format_answer_keys;
@@ -13,7 +12,7 @@ use crate::input::keymap::{self, KeyGroup, KeyHint};
 use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
-impl<W: Playable> App<W> {
+impl App {
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
         let key_bar = self.key_bar_hints(frame.area().width);

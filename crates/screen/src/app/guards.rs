@@ -3,17 +3,12 @@
 use super::activity_handlers::recovery;
 use super::navigator::Navigator;
 use crate::activity::UserActivity;
-use crate::cluster::session::Playable;
 use crate::state::action::Action;
 use crate::workspace::Workspace;
 
 /// Waits briefly for the recovery if `action` needs the past of an opened save. Returns true if it
 /// can be executed now. `Esc` cancels the recovery instead.
-pub(super) fn wait_for_recovery<W: Playable>(
-    cx: &mut Workspace<W>,
-    navigator: &mut Navigator,
-    action: &Action,
-) -> bool {
+pub(super) fn wait_for_recovery(cx: &mut Workspace, navigator: &mut Navigator, action: &Action) -> bool {
     if cx.recovery.is_none() {
         return true;
     }

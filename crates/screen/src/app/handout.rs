@@ -6,7 +6,6 @@ use raft_play_files::teaching::slides::find_included_lecture_text;
 
 use super::{App, Start};
 use crate::activity::lecture::play_and_visit_each_slide;
-use crate::cluster::backend::ClusterBackend;
 use crate::describe::request;
 use crate::export::handout::{LectureHandout, SlideLinkBase};
 use crate::state::frame::FrameInput;
@@ -34,7 +33,7 @@ pub fn handout<S: Store + 'static>(
         theme: ThemeName::Light,
         ..Start::default()
     };
-    let mut app: App<ClusterBackend> = App::showing(placeholder, files, None, None, start)?;
+    let mut app: App = App::showing(placeholder, files, None, None, start)?;
 
     let cx = &mut app.workspace;
     let ResolvedOpenRequest {

@@ -9,7 +9,6 @@ pub use super::activity_handlers::slides::NoteJump;
 use super::activity_handlers::{recovery, refresh, slides};
 use super::handlers::{reachability, travel};
 use crate::activity::UserActivity;
-use crate::cluster::session::Playable;
 use crate::export::html::{self, PictureExportMode};
 use crate::input::palette;
 use crate::state::action::Action;
@@ -17,7 +16,7 @@ use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::Overlay;
 
-impl<W: Playable> App<W> {
+impl App {
     /// Sets whether the host lays out the slides itself. If it doesn't, `PgDn` goes through a long text
     /// one screenful at a time.
     pub const fn set_laid_out_by_host(&mut self, is_laid_out_by_host: bool) {
@@ -32,7 +31,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the results for the web page's search field, best first, to be serialized as JSON.
-    pub fn search(&self, question: &str) -> impl Serialize + use<W> {
+    pub fn search(&self, question: &str) -> impl Serialize + use<> {
         palette::search_help(question, &[], &self.workspace.command_scope())
     }
 

@@ -12,7 +12,6 @@ use super::App;
 use super::activity_handlers::refresh;
 use super::handlers::panes;
 use crate::activity::UserActivity;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::{keymap, palette};
@@ -34,7 +33,7 @@ enum KeyOutcome {
     Ignored,
 }
 
-type KeyHandler<W> = fn(&mut App<W>, KeyPress) -> KeyOutcome;
+type KeyHandler = fn(&mut App, KeyPress) -> KeyOutcome;
 
 /// The unfinished input of earlier key presses.
 #[derive(Default)]
@@ -90,11 +89,11 @@ fn russian_key_to_latin(key: KeyPress) -> Option<KeyPress> {
     })
 }
 
-impl<W: Playable> App<W> {
+impl App {
     /// The handlers that see a key before the key table does, in this order. The first one that
     /// consumes the key ends the search. A handler that changes the cluster or the activity must
     /// refresh the view, which [`update`](Self::update) does for it if the change is an action.
-    const KEY_HANDLERS: [KeyHandler<W>; 6] = [
+    const KEY_HANDLERS: [KeyHandler; 6] = [
         Self::handle_search_key,
         Self::handle_rule_counterexample_key,
         Self::handle_clicker_key,

@@ -8,14 +8,13 @@ use super::navigator::excursion;
 use super::windows::input::{FollowUp, OverlayInput};
 use super::windows::{routing, search};
 use crate::activity::UserActivity;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::draw;
 use crate::draw::layout::{Layout, lay_out_slide};
 use crate::input::keymap;
 use crate::state::view::{Pane, Selection, Tab};
 
-impl<W: Playable> App<W> {
+impl App {
     /// Returns true if the inspector is visible.
     pub(super) fn is_inspector_visible(&self) -> bool {
         let layout = Layout::from_frame(self.workspace.screen_area(), &self.frame_input());

@@ -9,11 +9,11 @@ use super::activity_handlers::{recovery, refresh, time};
 use super::handlers::{homework, quitting};
 use super::{App, Navigation, ScreenToResume};
 use crate::cluster::clock::Clock;
-use crate::cluster::session::{Playable, Recording};
+use crate::cluster::session::Recording;
 use crate::state::opening::Opening;
 use crate::store::files::Repeat;
 
-impl<W: Playable> App<W> {
+impl App {
     /// Turns on automatic saves: the user's work is saved as `last` soon after each action.
     ///
     /// Actions before this call count as the host's, not the user's.

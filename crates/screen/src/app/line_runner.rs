@@ -11,12 +11,12 @@ use raft_play_files::rehearsal::{
 };
 use raft_play_files::save::scalar::{brief, neutralised};
 use raft_play_files::teaching::slides::strip_colon_and_comment;
-use raft_simulator::playground::{BranchId, Command, Moment};
+use raft_simulator::playground::{BranchId, Command, Moment, Rewind as _};
 
 use super::App;
 use super::activity_handlers::{recovery, refresh, slides, time};
 use super::handlers::{refusal, travel};
-use crate::cluster::session::{Playable, RewindableCluster, WaitOutcome};
+use crate::cluster::session::{RewindableCluster, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::{Action, TypedLine};
@@ -74,8 +74,8 @@ struct SettlingPeriod {
 }
 
 /// Executes typed lines, and keeps the state that one line leaves for the next.
-pub(super) struct LineRunner<'a, W: Playable> {
-    pub(super) app: &'a mut App<W>,
+pub(super) struct LineRunner<'a> {
+    pub(super) app: &'a mut App,
     /// The messages for the user. Errors among them are only warnings, and fail no line.
     pub(super) toasts: Vec<Toast>,
     /// True while the lines of `--do` are executed. They all come before time runs by itself.
@@ -89,7 +89,7 @@ pub(super) struct LineRunner<'a, W: Playable> {
 }
 
 /// Executes the lines of `--do` before a screen opens.
-pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Result<(), LineError> {
+pub fn run_startup_lines(app: &mut App, lines: &[String]) -> Result<(), LineError> {
     if lines.is_empty() {
         return Ok(());
     }
@@ -111,8 +111,8 @@ pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Res
     Ok(())
 }
 
-impl<'a, W: Playable> LineRunner<'a, W> {
-    pub(super) fn new(app: &'a mut App<W>) -> Self {
+impl<'a> LineRunner<'a> {
+    pub(super) fn new(app: &'a mut App) -> Self {
         let mut runner = Self {
             app,
             toasts: Vec::new(),
@@ -488,7 +488,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// no time passes.
     fn advance_cluster_and_report_stop(
         &mut self,
-        run_session: impl FnOnce(&mut RewindableCluster<W>) -> WaitOutcome,
+        run_session: impl FnOnce(&mut RewindableCluster) -> WaitOutcome,
     ) {
         self.pending = None;
         let cx = &mut self.app.workspace;

@@ -23,7 +23,7 @@ use self::excursion::AnswerOrigin;
 use self::look_up::{SearchResultReturnPath, SearchResultVisitStage};
 use crate::activity::UserActivity;
 use crate::activity::place::ActivityPlace;
-use crate::cluster::session::{DataFolderSyncTarget, Playable};
+use crate::cluster::session::DataFolderSyncTarget;
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::view::{Host, Notes, Selection};
 use crate::store::files::UserNamedSave;
@@ -85,10 +85,7 @@ impl Navigator {
     }
 
     /// Returns the URL parameters of the position in a lecture, the course, a quiz or edited logs.
-    pub(crate) fn position_as_url_params<W: Playable>(
-        &self,
-        cx: &Workspace<W>,
-    ) -> Vec<(&'static str, String)> {
+    pub(crate) fn position_as_url_params(&self, cx: &Workspace) -> Vec<(&'static str, String)> {
         if let Some(lecture) = self.activity.ongoing_lecture() {
             return lecture.url_fragment_params();
         }
@@ -101,7 +98,7 @@ impl Navigator {
     }
 
     /// False if opening the current address would reproduce the run.
-    fn has_changed_run<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    fn has_changed_run(&self, cx: &Workspace) -> bool {
         let is_described_by_address = self.activity.opening_at_current_position().is_some()
             || self.activity.is_editing_logs(&cx.session);
         !is_described_by_address && (self.action_count > 0 || cx.has_work())
@@ -109,7 +106,7 @@ impl Navigator {
 
     /// Returns what the current screen has beyond its address. An answer that the user has only watched
     /// is left out.
-    pub(crate) fn capture_screen_to_resume<W: Playable>(&self, cx: &mut Workspace<W>) -> ScreenToResume {
+    pub(crate) fn capture_screen_to_resume(&self, cx: &mut Workspace) -> ScreenToResume {
         let run = match excursion::find_origin_of_shown_answer(self) {
             Some(origin) if origin.is_answer_untouched(cx) => origin.clone_changed_run(),
             _ if self.has_changed_run(cx) => cx.capture_run_for_save(),
@@ -122,10 +119,7 @@ impl Navigator {
     }
 
     /// Returns the URL parameters of an included lecture or scene, if they open exactly what is shown.
-    pub(crate) fn find_address_of_included<W: Playable>(
-        &self,
-        cx: &Workspace<W>,
-    ) -> Option<UrlFragmentParams> {
+    pub(crate) fn find_address_of_included(&self, cx: &Workspace) -> Option<UrlFragmentParams> {
         if cx.has_work() {
             return None;
         }
@@ -151,7 +145,7 @@ impl Navigator {
 
     /// Asks the web page to add the current address to the browser's history. Does nothing in a
     /// terminal.
-    fn add_browser_history_entry<W: Playable>(&mut self, cx: &Workspace<W>, left: ScreenToResume) {
+    fn add_browser_history_entry(&mut self, cx: &Workspace, left: ScreenToResume) {
         if cx.view.host == Host::Page {
             self.pending_navigation = Some(Navigation {
                 address: self.address.clone(),

@@ -9,7 +9,6 @@ use super::App;
 use super::handlers::{links, panes, travel};
 use super::windows::input::{FollowUp, OverlayInput};
 use super::windows::{search, why};
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::draw::layout::Layout;
 use crate::draw::{self, Hit};
@@ -45,7 +44,7 @@ fn hit_to_explainable(hit: Hit) -> Option<Explainable> {
     }
 }
 
-impl<W: Playable> App<W> {
+impl App {
     /// True if the pointer is held down on something that can be dragged.
     pub fn is_dragging(&self) -> bool {
         self.drag_start.is_some()

@@ -21,7 +21,7 @@ use super::activity_handlers::{lecture, time};
 use super::handlers::{saving, travel};
 use super::line_runner::{LineError, LineRunner};
 use crate::activity::UserActivity;
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 use crate::cluster::story::TimeDirection;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
@@ -43,8 +43,8 @@ pub struct ReplReply {
 }
 
 /// A read-eval-print loop that drives an [`App`] with typed lines.
-pub struct Repl<'a, W: Playable> {
-    runner: LineRunner<'a, W>,
+pub struct Repl<'a> {
+    runner: LineRunner<'a>,
     format_json_report: JsonReportFn,
     /// True if time does not run by itself after a command.
     is_paused: bool,
@@ -55,9 +55,9 @@ pub struct Repl<'a, W: Playable> {
     refused_save_name: Option<String>,
 }
 
-impl<'a, W: Playable> Repl<'a, W> {
+impl<'a> Repl<'a> {
     /// Creates the prompt. Nothing is printed before [`begin`](Self::begin).
-    pub fn new(app: &'a mut App<W>, is_paused: bool, format_json_report: JsonReportFn) -> Self {
+    pub fn new(app: &'a mut App, is_paused: bool, format_json_report: JsonReportFn) -> Self {
         app.workspace.toast_state.is_at_prompt = true;
         app.workspace.is_laid_out_by_host = true;
         app.workspace.view.pace = Pace::Paused;
@@ -75,7 +75,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Returns the application.
-    pub fn app(&mut self) -> &mut App<W> {
+    pub fn app(&mut self) -> &mut App {
         self.runner.app
     }
 

@@ -17,7 +17,7 @@ use super::{App, Start};
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
 use crate::cluster::backend::ClusterBackend;
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 use crate::cluster::speed::Speed;
 use crate::state::action::Action;
 use crate::state::first_steps::FirstSteps;
@@ -32,7 +32,7 @@ use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{SimulatedFiles, Store};
 use crate::workspace::Workspace;
 
-impl App<ClusterBackend> {
+impl App {
     /// Creates an application that shows `opening`. The notes of `start` are appended to its notes.
     ///
     /// `history` stores the automatic saves. If `data_dir` is given, it holds the servers' files.
@@ -115,9 +115,13 @@ impl App<ClusterBackend> {
     }
 }
 
-impl<W: Playable> App<W> {
+impl App {
     /// Creates an application for a cluster that is open already.
-    pub(crate) fn from_open_cluster(world: W, files: Box<dyn ScreenFiles<W>>, start: Start) -> Self {
+    pub(crate) fn from_open_cluster(
+        world: ClusterBackend,
+        files: Box<dyn ScreenFiles>,
+        start: Start,
+    ) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
         let cx = &mut app.workspace;
         app.navigator.begin_free_play_or_task(cx, None);
@@ -126,7 +130,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Creates an application that shows `world`. The caller must then begin an activity.
-    fn new_without_activity(world: W, files: Box<dyn ScreenFiles<W>>, start: Start) -> Self {
+    fn new_without_activity(world: ClusterBackend, files: Box<dyn ScreenFiles>, start: Start) -> Self {
         let mut session = RewindableCluster::new(world);
         session.end_at(files.task_end_time());
 
@@ -223,14 +227,14 @@ impl<W: Playable> App<W> {
 }
 
 /// The application's files, and the first cluster that was opened with them.
-type FirstCluster<W> = (Box<dyn ScreenFiles<W>>, ResolvedOpenRequest);
+type FirstCluster = (Box<dyn ScreenFiles>, ResolvedOpenRequest);
 
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
 fn open_first_cluster<S: Store + 'static>(
     opening: Opening,
     mut files: SimulatedFiles<S>,
     data_dir: Option<ClusterDataFolder>,
-) -> Result<FirstCluster<ClusterBackend>, OpenError> {
+) -> Result<FirstCluster, OpenError> {
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| files.store.seed());
@@ -247,7 +251,7 @@ fn open_first_cluster<S: Store + 'static>(
         opening => opening,
     };
 
-    let mut files: Box<dyn ScreenFiles<ClusterBackend>> = Box::new(files);
+    let mut files: Box<dyn ScreenFiles> = Box::new(files);
     let mut resolved = files.open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;
@@ -261,6 +265,6 @@ pub fn new_observer_app<S: Store + 'static>(
     world: crate::cluster::observed::ObservedWorld,
     files: crate::store::observed::ObservedFiles<S>,
     start: Start,
-) -> App<ClusterBackend> {
+) -> App {
     App::from_open_cluster(world.into(), Box::new(files), start)
 }

@@ -15,7 +15,6 @@ use super::machine::StateMachineFacts;
 #[cfg(feature = "terminal")]
 use super::observed::{ObservedView, ObservedWorld};
 use super::progress::Work;
-use super::session::Playable;
 use super::simulated::{LostMessage, NarratedCheckpoint, NarratedWorld};
 
 /// Only the terminal shows real servers. Elsewhere, no such value exists.
@@ -76,9 +75,9 @@ impl From<ObservedWorld> for ClusterBackend {
     }
 }
 
-impl Playable for ClusterBackend {
+impl ClusterBackend {
     /// Returns the simulated cluster, or `None` for real servers.
-    fn as_simulated(&mut self) -> Option<&mut NarratedWorld> {
+    pub(crate) fn as_simulated(&mut self) -> Option<&mut NarratedWorld> {
         match self {
             Self::Simulated(world) => Some(world),
             Self::Observed(_) => None,
@@ -90,17 +89,17 @@ impl Playable for ClusterBackend {
     /// # Errors
     ///
     /// Returns the reason if the command is invalid. The cluster has not changed then.
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+    pub(crate) fn command(&mut self, command: Command) -> Result<(), CommandError> {
         with_either!(self, world => world.command(command))
     }
 
     /// Returns the story lines since the last call, each with its facts. They leave out heartbeats.
-    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
+    pub(crate) fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
         with_either!(self, world => world.drain_narrated_lines())
     }
 
     /// Like [`snapshot`](Self::snapshot), but may leave out the contents of the state machines to save time.
-    fn view_without_contents(&mut self) -> ClusterView {
+    pub(crate) fn view_without_contents(&mut self) -> ClusterView {
         match self {
             Self::Simulated(world) => world.view_without_contents(),
             Self::Observed(_) => self.snapshot(),
@@ -108,7 +107,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Stops collecting events for the story, until the cluster returns to a checkpoint.
-    fn discard_new_events(&mut self) {
+    pub(crate) fn discard_new_events(&mut self) {
         match self {
             Self::Simulated(world) => world.discard_new_events(),
             Self::Observed(_) => {}
@@ -116,7 +115,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the facts from the trace that the current [`ClusterView`] lacks.
-    fn trace_facts(&mut self) -> Option<TraceFacts> {
+    pub(crate) fn trace_facts(&mut self) -> Option<TraceFacts> {
         match self {
             Self::Simulated(world) => world.trace_facts(),
             Self::Observed(_) => None,
@@ -124,7 +123,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the per-server overrides of the disk settings.
-    fn disk_overrides(&self) -> DiskOverrides {
+    pub(crate) fn disk_overrides(&self) -> DiskOverrides {
         match self {
             Self::Simulated(world) => world.disk_overrides(),
             Self::Observed(_) => DiskOverrides::new(),
@@ -132,7 +131,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Counts the requests of clients.
-    fn request_counts(&self) -> Requests {
+    pub(crate) fn request_counts(&self) -> Requests {
         match self {
             Self::Simulated(world) => world.request_counts(),
             Self::Observed(_) => Requests::default(),
@@ -140,7 +139,7 @@ impl Playable for ClusterBackend {
     }
 
     /// True if the latest violation is not the first one that a client can notice.
-    fn is_secondary_violation(&self) -> bool {
+    pub(crate) fn is_secondary_violation(&self) -> bool {
         match self {
             Self::Simulated(world) => world.is_secondary_violation(),
             Self::Observed(_) => false,
@@ -148,7 +147,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns a sentence about a scheduled command that was refused since the last call.
-    fn take_refusal(&mut self) -> Option<String> {
+    pub(crate) fn take_refusal(&mut self) -> Option<String> {
         match self {
             Self::Simulated(world) => world.take_refusal(),
             Self::Observed(_) => None,
@@ -156,7 +155,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the vtable of the state machine that the servers run.
-    fn machine_vtable(&self) -> &'static MachineVtable {
+    pub(crate) fn machine_vtable(&self) -> &'static MachineVtable {
         match self {
             Self::Simulated(world) => world.machine_vtable(),
             Self::Observed(_) => MachineVtable::key_value(),
@@ -164,7 +163,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the facts about a user's state machine. `cluster` must be the current one.
-    fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
+    pub(crate) fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
         match self {
             Self::Simulated(world) => world.machine_facts(cluster),
             Self::Observed(_) => StateMachineFacts::empty(),
@@ -172,7 +171,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the labels of the typed logs with which the run began.
-    fn labels(&self) -> Option<&LogTableLabels> {
+    pub(crate) fn labels(&self) -> Option<&LogTableLabels> {
         match self {
             Self::Simulated(world) => world.labels(),
             Self::Observed(_) => None,
@@ -180,7 +179,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Sets the labels of the typed logs. Later story lines use the server names in them.
-    fn set_labels(&mut self, labels: Option<LogTableLabels>) {
+    pub(crate) fn set_labels(&mut self, labels: Option<LogTableLabels>) {
         match self {
             Self::Simulated(world) => world.set_labels(labels),
             Self::Observed(_) => {}
@@ -188,7 +187,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns a cluster without files, which can return to the checkpoints of this one.
-    fn create_spare(&self) -> Option<Self> {
+    pub(crate) fn create_spare(&self) -> Option<Self> {
         match self {
             Self::Simulated(world) => world.create_spare().map(Self::from),
             Self::Observed(_) => None,
@@ -196,12 +195,12 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the current state of the cluster.
-    fn snapshot(&mut self) -> ClusterView {
+    pub(crate) fn snapshot(&mut self) -> ClusterView {
         with_either!(self, world => world.snapshot())
     }
 
     /// Returns the most recently lost messages, oldest first.
-    fn lost(&self) -> &[LostMessage] {
+    pub(crate) fn lost(&self) -> &[LostMessage] {
         match self {
             Self::Simulated(world) => world.lost(),
             Self::Observed(_) => &[],
@@ -209,12 +208,12 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the history of the clients, and whether it is linearizable.
-    fn clients(&self) -> ClientsView {
+    pub(crate) fn clients(&self) -> ClientsView {
         with_either!(self, world => world.clients())
     }
 
     /// Returns up to `count` of the latest requests of clients, oldest first.
-    fn requests(&self, count: usize) -> Vec<ClientBar> {
+    pub(crate) fn requests(&self, count: usize) -> Vec<ClientBar> {
         match self {
             Self::Simulated(world) => world.requests(count),
             Self::Observed(_) => Vec::new(),
@@ -223,12 +222,12 @@ impl Playable for ClusterBackend {
 
     /// Returns the number of client requests and responses so far. On one branch, the same number
     /// implies the same client history.
-    fn clients_heard(&self) -> u64 {
+    pub(crate) fn clients_heard(&self) -> u64 {
         with_either!(self, world => world.clients_heard())
     }
 
     /// Reads a server's disk. Returns `None` if the server doesn't exist.
-    fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords> {
+    pub(crate) fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords> {
         match self {
             Self::Simulated(world) => world.disk_records(node),
             Self::Observed(_) => None,
@@ -236,25 +235,25 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the violated property that has stopped time, or `None`.
-    fn violation(&self) -> Option<Banner> {
+    pub(crate) fn violation(&self) -> Option<Banner> {
         with_either!(self, world => world.violation())
     }
 
     /// Reports the progress of the following calls to `work`, or stops doing so. Returns the
     /// previous work.
-    fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
+    pub(crate) fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
         with_either!(self, world => world.work_on(work))
     }
 
     /// Takes over the open files of the previous cluster, which mirror the servers' disks.
-    fn take_files_from(&mut self, previous: Self) {
+    pub(crate) fn take_files_from(&mut self, previous: Self) {
         if let (Self::Simulated(world), Self::Simulated(previous)) = (self, previous) {
             world.take_files_from(*previous);
         }
     }
 
     /// Syncs the files that mirror the servers' disks.
-    fn sync_files(&mut self) {
+    pub(crate) fn sync_files(&mut self) {
         match self {
             Self::Simulated(world) => world.sync_files(),
             Self::Observed(_) => {}
@@ -262,7 +261,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Writes the current state to the user's data folder, if the folder still has another state.
-    fn resume_files(&mut self) {
+    pub(crate) fn resume_files(&mut self) {
         match self {
             Self::Simulated(world) => world.resume_files(),
             Self::Observed(_) => {}
@@ -270,7 +269,7 @@ impl Playable for ClusterBackend {
     }
 
     /// True if the files are in a temporary folder, which follows whatever is shown.
-    fn has_temporary_files(&self) -> bool {
+    pub(crate) fn has_temporary_files(&self) -> bool {
         match self {
             Self::Simulated(world) => world.has_temporary_files(),
             Self::Observed(_) => false,
@@ -282,7 +281,7 @@ impl Playable for ClusterBackend {
     /// # Errors
     ///
     /// Returns the reason if the files can't become its disk.
-    fn read_changed_files(&mut self, node: NodeId) -> Result<Option<Command>, CommandError> {
+    pub(crate) fn read_changed_files(&mut self, node: NodeId) -> Result<Option<Command>, CommandError> {
         match self {
             Self::Simulated(world) => world.read_changed_files(node),
             Self::Observed(_) => Ok(None),
@@ -290,13 +289,13 @@ impl Playable for ClusterBackend {
     }
 
     /// Returns the errors of the mirror files since the last call, as messages for the user.
-    fn drain_complaints(&mut self) -> Vec<String> {
+    pub(crate) fn drain_complaints(&mut self) -> Vec<String> {
         with_either!(self, world => world.drain_complaints())
     }
 
     /// Fetches a real cluster's observations since the last call. Returns the time up to which
     /// everything is known, or `None` if no real cluster is running.
-    fn receive(&mut self) -> Option<VirtualTime> {
+    pub(crate) fn receive(&mut self) -> Option<VirtualTime> {
         match self {
             #[cfg(feature = "terminal")]
             Self::Observed(world) => world.receive(),
@@ -308,7 +307,7 @@ impl Playable for ClusterBackend {
 
     /// Attaches the run that led to the current state, and returns the previously attached one.
     /// Opening a save attaches the run to the cluster, and writing a save takes it out.
-    fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
+    pub(crate) fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
         match self {
             Self::Simulated(world) => world.replace_past(past),
             Self::Observed(_) => None,
@@ -316,7 +315,7 @@ impl Playable for ClusterBackend {
     }
 
     /// True if both clusters have the same trace but different states, as after editing a save.
-    fn is_edit_of(&mut self, other: &mut Self) -> bool {
+    pub(crate) fn is_edit_of(&mut self, other: &mut Self) -> bool {
         match (self, other) {
             (Self::Simulated(world), Self::Simulated(other)) => world.is_edit_of(other),
             _ => false,
@@ -324,7 +323,7 @@ impl Playable for ClusterBackend {
     }
 
     /// Forgets everything before now if it needs too much memory. Returns true if it did.
-    fn forget_past(&mut self) -> bool {
+    pub(crate) fn forget_past(&mut self) -> bool {
         match self {
             #[cfg(feature = "terminal")]
             Self::Observed(world) => world.forget_past(),

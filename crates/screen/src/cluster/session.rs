@@ -8,7 +8,6 @@ mod mirror;
 mod moment_preview;
 mod past;
 mod play;
-mod playable;
 mod point;
 mod replay;
 mod run;
@@ -19,7 +18,6 @@ mod wait;
 pub use self::commands::Recording;
 pub(crate) use self::mirror::DataFolderSyncTarget;
 pub(crate) use self::past::SessionHistoryRecovery;
-pub use self::playable::Playable;
 pub(crate) use self::point::TimelinePoint;
 pub(crate) use self::replay::Replayer;
 pub use self::run::Ticked;
@@ -39,7 +37,8 @@ use raft_play_files::teaching::possible;
 use raft_simulator::explain::attribute_commands_to_script;
 use raft_simulator::explain::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
-    Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, StoryLine, Timeline,
+    Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, Rewind as _, StoryLine,
+    Timeline,
 };
 
 use self::moment_preview::MomentPreview;
@@ -54,6 +53,7 @@ use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
 use super::start::InitialClusterFacts;
 use super::story::Story;
+use crate::cluster::backend::{BackendCheckpoint, ClusterBackend};
 
 /// A real cluster that runs while the session shows it.
 #[derive(Clone, Copy, Debug)]
@@ -70,8 +70,8 @@ pub const REPLAY_MOST: u64 = 1_000_000;
 
 /// A cluster, its story and its commands.
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
-pub struct RewindableCluster<W: Playable> {
-    world: W,
+pub struct RewindableCluster {
+    world: ClusterBackend,
     cluster: ClusterView,
     /// See [`set_omits_machine_contents`](Self::set_omits_machine_contents).
     omits_contents: bool,
@@ -92,7 +92,7 @@ pub struct RewindableCluster<W: Playable> {
     moment_preview: Option<Box<MomentPreview>>,
     /// All known lines of the current branch, including the future.
     story: Story,
-    timeline: Timeline<W::Checkpoint>,
+    timeline: Timeline<BackendCheckpoint>,
     time_travel: TimeTravelHistory,
     /// Wall time from earlier ticks that was too short to advance virtual time.
     unspent_wall_time: Duration,
@@ -128,9 +128,9 @@ pub struct RewindableCluster<W: Playable> {
     pub(crate) has_failed: bool,
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Creates a session for this cluster.
-    pub fn new(mut world: W) -> Self {
+    pub fn new(mut world: ClusterBackend) -> Self {
         let timeline = Timeline::new(&mut world);
         let mut story = Story::for_state_machine(world.machine_vtable(), world.labels());
         story.extend_narrated(world.drain_narrated_lines());
@@ -279,7 +279,7 @@ impl<W: Playable> RewindableCluster<W> {
     }
 
     /// Returns the cluster, for example to save it.
-    pub fn world_mut(&mut self) -> &mut W {
+    pub fn world_mut(&mut self) -> &mut ClusterBackend {
         &mut self.world
     }
 
@@ -442,7 +442,7 @@ impl<W: Playable> RewindableCluster<W> {
         (self.timeline.branch().id(), self.timeline.here(&self.world))
     }
 
-    fn find_branch(&self, id: BranchId) -> Option<&Branch<W::Checkpoint>> {
+    fn find_branch(&self, id: BranchId) -> Option<&Branch<BackendCheckpoint>> {
         self.timeline.branches().iter().find(|branch| branch.id() == id)
     }
 

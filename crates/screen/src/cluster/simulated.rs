@@ -15,7 +15,7 @@ use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Simulation, Spacetime, TimedCommand, TraceEvent, World, WorldError, WorldOptions,
+    Simulation, Spacetime, TimedCommand, TraceEvent, WorldError, WorldOptions,
 };
 
 use super::backend::Banner;

@@ -28,7 +28,7 @@ use raft_simulator::playground::{ServerNames, Why};
 
 use self::chain::CauseChain;
 use self::necessity::ReplayFindings;
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 use crate::cluster::story::Story;
 use crate::describe::command_prefix::CommandPrefix;
 
@@ -98,8 +98,8 @@ impl RowExplanation {
 
     /// Like [`for_row`](Self::for_row), but also replays the session's run to find the commands that
     /// the outcome needed.
-    pub(crate) fn for_row_with_replays<W: Playable>(
-        session: &RewindableCluster<W>,
+    pub(crate) fn for_row_with_replays(
+        session: &RewindableCluster,
         row_index: usize,
         passed_lines: usize,
         outlook: &ClusterOutlook<'_>,

@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::playground::Simulation;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
@@ -14,8 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier};
 
 use super::picture;
-use crate::cluster::backend::ClusterBackend;
-use crate::cluster::session::{Playable, RewindableCluster, Ticked};
+use crate::cluster::session::{RewindableCluster, Ticked};
 use crate::describe::request;
 use crate::draw::draw_frame;
 use crate::state::action::Size;
@@ -94,18 +92,14 @@ impl Format {
 /// # Errors
 ///
 /// Returns a message for the user if the part is too long, or if it is not reached.
-pub fn record<W: Playable>(
-    session: RewindableCluster<W>,
-    shot: &Shot,
-    format: Format,
-) -> Result<String, String> {
+pub fn record(session: RewindableCluster, shot: &Shot, format: Format) -> Result<String, String> {
     record_animation_with_slide(None, session, shot, format)
 }
 
 /// Like [`record`], but also draws `slide` in every picture.
-pub(crate) fn record_animation_with_slide<W: Playable>(
+pub(crate) fn record_animation_with_slide(
     slide: Option<&ShownSlide>,
-    mut session: RewindableCluster<W>,
+    mut session: RewindableCluster,
     shot: &Shot,
     format: Format,
 ) -> Result<String, String> {
@@ -172,7 +166,7 @@ fn view_for_recording(user_view: &View) -> View {
 }
 
 /// Returns the number of frames that a viewer needs to read the newest line of the Story.
-fn frames_to_read_last_line<W: Playable>(session: &RewindableCluster<W>) -> usize {
+fn frames_to_read_last_line(session: &RewindableCluster) -> usize {
     let char_count = session.story().last().map_or(0, |line| line.long.chars().count());
     LINE_FRAMES + char_count / CHARS_PER_FRAME
 }
@@ -223,9 +217,9 @@ impl<'a> FrameRecorder<'a> {
     /// Draws the session's current moment, and appends the picture for `frame_count` frames.
     ///
     /// Returns a message for the user if the recording becomes too long or too large.
-    fn draw_and_append_picture<W: Playable>(
+    fn draw_and_append_picture(
         &mut self,
-        session: &RewindableCluster<W>,
+        session: &RewindableCluster,
         view: &mut View,
         frame_count: usize,
     ) -> Result<(), String> {
@@ -419,7 +413,7 @@ mod tests {
     }
 
     /// Returns a run of three servers in which S1 crashes at 500 ms.
-    fn session_with_crash() -> RewindableCluster<ClusterBackend> {
+    fn session_with_crash() -> RewindableCluster {
         let world = World::<KeyValue>::new(WorldOptions {
             nodes: 3,
             seed: 1,

@@ -35,7 +35,6 @@ use super::terminal::{self, Missing, Mouse, Screen};
 use crate::app::{App, AppRequest};
 use crate::cluster::clock::Clock;
 use crate::cluster::progress::{Progress, WORK_TIMEOUT, Watcher};
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::keymap::{self, KeyHint, Mode};
@@ -99,7 +98,7 @@ impl ScreenError {
 /// # Errors
 ///
 /// Returns an error if there is no terminal, or if it fails.
-pub fn play<W: Playable>(app: &mut App<W>, options: &ScreenOptions) -> Result<Exit, ScreenError> {
+pub fn play(app: &mut App, options: &ScreenOptions) -> Result<Exit, ScreenError> {
     if let Some(missing) = terminal::missing() {
         let headless = options.headless.clone();
         return Err(ScreenError::NoTerminal { missing, headless });
@@ -344,8 +343,8 @@ fn create_progress_watcher(io: &Rc<RefCell<TerminalIo>>) -> Watcher {
 }
 
 /// Sets up the terminal, then draws frames and handles events until the application asks to exit.
-fn run_event_loop<W: Playable>(
-    app: &mut App<W>,
+fn run_event_loop(
+    app: &mut App,
     options: &ScreenOptions,
     mut log: Option<File>,
 ) -> Result<Exit, ScreenError> {
@@ -397,7 +396,7 @@ fn run_event_loop<W: Playable>(
 
 /// Writes new events to the log file at once, so that the user can follow it while the program
 /// runs. If that fails, warns the user and closes the log.
-pub(super) fn append_events_to_log<W: Playable>(app: &mut App<W>, log: &mut Option<File>) {
+pub(super) fn append_events_to_log(app: &mut App, log: &mut Option<File>) {
     let Some(file) = log else { return };
     let lines = app.drain_journal();
     if lines.is_empty() {
@@ -412,7 +411,7 @@ pub(super) fn append_events_to_log<W: Playable>(app: &mut App<W>, log: &mut Opti
 }
 
 impl EventLoop {
-    fn draw_frame<W: Playable>(&mut self, app: &App<W>, key_hints: &[KeyHint]) -> io::Result<()> {
+    fn draw_frame(&mut self, app: &App, key_hints: &[KeyHint]) -> io::Result<()> {
         self.io
             .borrow_mut()
             .screen
@@ -421,7 +420,7 @@ impl EventLoop {
 
     /// Waits for input, a signal or the next frame. Then advances the application's time, and
     /// handles the signals and the input, in that order.
-    fn wait_then_tick_and_handle_events<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
+    fn wait_then_tick_and_handle_events(&mut self, app: &mut App) -> io::Result<()> {
         let mut time_to_next_frame = app.rests_for();
         if !self.has_focus {
             time_to_next_frame = time_to_next_frame.map(|time| time.max(UNFOCUSED_FRAME_INTERVAL));
@@ -440,7 +439,7 @@ impl EventLoop {
 
     /// Handles input until none is left, the next frame is due, or the application has a request
     /// for the host.
-    fn handle_pending_input<W: Playable>(&mut self, app: &mut App<W>) {
+    fn handle_pending_input(&mut self, app: &mut App) {
         let batch_start = Instant::now();
         while !app.has_request() && batch_start.elapsed() < INPUT_TIME_PER_FRAME {
             let Some(input) = self.pop_input() else {
@@ -478,7 +477,7 @@ impl EventLoop {
     }
 
     /// Passes a key, pasted text, a mouse event or a new size to the application.
-    fn handle_event<W: Playable>(&mut self, app: &mut App<W>, input: io::Result<Event>) {
+    fn handle_event(&mut self, app: &mut App, input: io::Result<Event>) {
         match input {
             Ok(Event::FocusGained) => self.has_focus = true,
             Ok(Event::FocusLost) => self.has_focus = false,
@@ -509,7 +508,7 @@ impl EventLoop {
         }
     }
 
-    fn handle_signal<W: Playable>(&mut self, app: &mut App<W>, signal: Signal) -> io::Result<()> {
+    fn handle_signal(&mut self, app: &mut App, signal: Signal) -> io::Result<()> {
         // This keeps the guard thread from forcing an exit.
         IS_SIGNAL_HANDLED.store(true, Ordering::SeqCst);
 
@@ -535,14 +534,14 @@ impl EventLoop {
 
     /// Picks up the current terminal size, and leaves the time spent suspended out of the next
     /// tick.
-    fn resume_after_suspension<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
+    fn resume_after_suspension(&mut self, app: &mut App) -> io::Result<()> {
         app.update(Action::Resize(self.screen_size()?));
         self.last_tick = Instant::now();
         Ok(())
     }
 
     /// Executes the application's pending request. Returns the reason if the program must exit.
-    fn execute_app_request<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<Option<Exit>> {
+    fn execute_app_request(&mut self, app: &mut App) -> io::Result<Option<Exit>> {
         let has_suspend_signal = std::mem::take(&mut self.has_suspend_signal);
         match app.take_request() {
             Some(AppRequest::Leave(exit)) => return Ok(Some(exit)),

@@ -35,7 +35,6 @@ use self::slide::PageSlide;
 use self::verbs::PageActionButton;
 use crate::app::windows::search;
 use crate::app::{ActivityInfo, App, NextTurn};
-use crate::cluster::session::Playable;
 use crate::cluster::speed::Speed;
 use crate::describe::groups::PartitionGroup;
 use crate::draw::inspector::node::answer_server_questions;
@@ -260,7 +259,7 @@ pub struct Note {
     pub is_large: bool,
 }
 
-impl<W: Playable> App<W> {
+impl App {
     /// Returns the current screen as data, from the same frame that the terminal's panes draw.
     /// `requested_column` is the first log index to show. By default, the newest entries are shown.
     pub fn stage(&self, requested_column: Option<u64>) -> Stage {

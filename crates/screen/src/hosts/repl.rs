@@ -28,7 +28,6 @@ use crate::app::line_runner::LineError;
 use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 use crate::app::{App, AppRequest};
 use crate::cluster::progress::{WORK_TIMEOUT, Watcher};
-use crate::cluster::session::Playable;
 use crate::draw::plain::PlainPrintout;
 use crate::state::action::Exit;
 
@@ -58,8 +57,8 @@ enum ReplEnding {
     InvalidLine,
 }
 
-struct ReplLoop<'a, W: Playable> {
-    repl: Repl<'a, W>,
+struct ReplLoop<'a> {
+    repl: Repl<'a>,
     signals: Receiver<Signal>,
     log: Option<File>,
     /// True if standard input is a terminal.
@@ -73,7 +72,7 @@ struct ReplLoop<'a, W: Playable> {
 
 /// Reads and executes lines until the input ends, and returns the exit code. Always saves the
 /// cluster as `last`, even after a panic.
-pub fn run_repl<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_>) -> Result<u8, ScreenError> {
+pub fn run_repl(app: &mut App, options: &ReplOptions<'_>) -> Result<u8, ScreenError> {
     let log = options.log.map(open_log_and_mark_session_start).transpose()?;
     let signals = listen_for_signals(if is_hang_up_ignored() {
         Signal::STOPPING
@@ -113,7 +112,7 @@ pub fn run_repl<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_>) -> Res
 
 /// Saves the cluster as `last`, and reports the result on standard error. A program that reads the
 /// replies from standard output must not get that message.
-fn save_on_exit<W: Playable>(app: &mut App<W>) {
+fn save_on_exit(app: &mut App) {
     match catch_unwind(AssertUnwindSafe(|| app.leave())) {
         Ok(Ok(farewell)) => print_to_stderr(&farewell),
         Ok(Err(reason)) => print_to_stderr(&format!("The cluster was not saved as `last`: {reason}")),
@@ -142,7 +141,7 @@ fn print_to_stderr(text: &str) {
     let _ = writeln!(stderr(), "{}", neutralised(text));
 }
 
-impl<W: Playable> ReplLoop<'_, W> {
+impl ReplLoop<'_> {
     /// Executes the lines of `--do`, and then the input lines until something ends the session.
     fn run(&mut self, options: &ReplOptions<'_>) -> io::Result<ReplEnding> {
         // This guard restores the terminal on return. A signal can end the program while the editor

@@ -9,7 +9,7 @@ use raft_consensus::types::NodeId;
 
 use super::game::{LevelMove, LevelSetup, LevelTurn, MOVES_MAX};
 use super::hint::HintReply;
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 use crate::state::course::Tool;
 
 #[derive(Clone, Debug)]
@@ -41,8 +41,8 @@ pub(crate) enum AttemptState {
 impl LevelAttempt {
     /// Starts to play `moves`. The session must have just opened the level's cluster. The turn
     /// before the first move is skipped, unless `shows_initial_turn` is true.
-    pub(crate) fn start<W: Playable>(
-        session: &mut RewindableCluster<W>,
+    pub(crate) fn start(
+        session: &mut RewindableCluster,
         setup: LevelSetup,
         moves: &[LevelMove],
         shows_initial_turn: bool,
@@ -97,11 +97,7 @@ impl LevelAttempt {
     }
 
     /// Makes a move, and starts its turn.
-    pub(crate) fn make_move<W: Playable>(
-        &mut self,
-        session: &mut RewindableCluster<W>,
-        next_move: LevelMove,
-    ) {
+    pub(crate) fn make_move(&mut self, session: &mut RewindableCluster, next_move: LevelMove) {
         let mut moves = self.played_moves();
         moves.push(next_move);
 
@@ -114,7 +110,7 @@ impl LevelAttempt {
     }
 
     /// Skips to the end of the current turn and of all queued turns.
-    pub(crate) fn skip_remaining_turns<W: Playable>(&mut self, session: &mut RewindableCluster<W>) {
+    pub(crate) fn skip_remaining_turns(&mut self, session: &mut RewindableCluster) {
         while self.state == AttemptState::Running {
             session.finish_goal(self.current_turn().end.until);
             self.advance_to_next_turn(session);
@@ -123,7 +119,7 @@ impl LevelAttempt {
 
     /// Starts the next queued turn. If there is none, the attempt is won, is lost, or waits for the
     /// learner. Must be called at the end of a turn.
-    pub(crate) fn advance_to_next_turn<W: Playable>(&mut self, session: &mut RewindableCluster<W>) {
+    pub(crate) fn advance_to_next_turn(&mut self, session: &mut RewindableCluster) {
         session.forget_goal();
         let Some(turn) = self.queued_turns.pop_front() else {
             self.state = match self.current_turn().harm {

@@ -8,7 +8,7 @@ use super::slide::ShownSlide;
 use super::view::{Tab, View};
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{HistoryPosition, PRESENT};
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::story::Story;
 use crate::describe::faults::{FaultLabel, label_active_faults};
@@ -52,7 +52,7 @@ impl<'a> FrameInput<'a> {
     }
 
     /// Builds the frame for the session's current moment. The caller adds the state of its activity.
-    pub(crate) fn from_session<W: Playable>(session: &'a RewindableCluster<W>, view: &'a View) -> Self {
+    pub(crate) fn from_session(session: &'a RewindableCluster, view: &'a View) -> Self {
         let clients = if view.tab == Tab::Clients {
             Some(session.clients())
         } else {
@@ -72,10 +72,7 @@ impl<'a> FrameInput<'a> {
 
     /// Builds the frame for the moment that the user sees. That is the moment of an explained step
     /// if the session previews one, or else the current moment.
-    pub(crate) fn from_session_with_preview<W: Playable>(
-        session: &'a RewindableCluster<W>,
-        view: &'a View,
-    ) -> Self {
+    pub(crate) fn from_session_with_preview(session: &'a RewindableCluster, view: &'a View) -> Self {
         let mut frame = Self::from_session(session, view);
         if let Some(moment_preview) = session.moment_preview() {
             frame.cluster = &moment_preview.cluster;

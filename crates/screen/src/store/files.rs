@@ -24,6 +24,7 @@ use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture, Exported
 use raft_simulator::playground::{MachineVtable, TimedCommand};
 
 use super::error::{FileError, TaskActionError, UnsupportedError};
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
@@ -36,12 +37,12 @@ use crate::state::slide::ShownSlide;
 use crate::state::view::OpenRow;
 
 /// All files of a screen that shows clusters of the type `W`.
-pub(crate) trait ScreenFiles<W>: SaveFiles<W> + TaskFiles + ExportFiles<W> {}
+pub(crate) trait ScreenFiles: SaveFiles + TaskFiles + ExportFiles {}
 
-impl<W, F: SaveFiles<W> + TaskFiles + ExportFiles<W>> ScreenFiles<W> for F {}
+impl<F: SaveFiles + TaskFiles + ExportFiles> ScreenFiles for F {}
 
 /// Opens clusters, and saves the user's work. Remembers where the current cluster came from.
-pub(crate) trait SaveFiles<W> {
+pub(crate) trait SaveFiles {
     /// Returns the state machine that the saves belong to.
     fn state_machine_vtable(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
@@ -82,14 +83,14 @@ pub(crate) trait SaveFiles<W> {
     fn update_progress(&mut self, _recording: Recording<'_>, _note: usize) {}
 
     /// Returns the cluster with its attached past, or `None` if it can't be saved.
-    fn capture_run(&mut self, _world: &mut W) -> Option<SavedRun> {
+    fn capture_run(&mut self, _world: &mut ClusterBackend) -> Option<SavedRun> {
         None
     }
 
     /// Writes a save that the user has named.
     fn write_named_save(
         &mut self,
-        world: &mut W,
+        world: &mut ClusterBackend,
         pose: Pose,
         name: &str,
         overwrite: Overwrite,
@@ -111,7 +112,7 @@ pub(crate) trait SaveFiles<W> {
     }
 
     /// Replaces the save named `last`. Only a screen without [`Slots`](super::history::Slots) needs this.
-    fn save_last(&mut self, world: &mut W, pose: Pose) -> Result<PathBuf, FileError>;
+    fn save_last(&mut self, world: &mut ClusterBackend, pose: Pose) -> Result<PathBuf, FileError>;
 
     /// Writes the save named `previous`. Only a screen without [`Slots`](super::history::Slots) needs this.
     fn save_previous(&mut self, _run: &SavedRun) -> Result<(), FileError> {
@@ -225,9 +226,9 @@ pub(crate) trait TaskFiles {
 }
 
 /// Exports a run as a share code or as a file. A method that writes a file returns its path.
-pub(crate) trait ExportFiles<W> {
+pub(crate) trait ExportFiles {
     /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
-    fn share_run(&mut self, _world: &mut W, _pose: Pose) -> Option<String> {
+    fn share_run(&mut self, _world: &mut ClusterBackend, _pose: Pose) -> Option<String> {
         None
     }
 
@@ -235,7 +236,7 @@ pub(crate) trait ExportFiles<W> {
     fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError>;
 
     /// Returns a share code for the current state, without the run that led to it.
-    fn share_state(&mut self, world: &mut W) -> Result<String, FileError>;
+    fn share_state(&mut self, world: &mut ClusterBackend) -> Result<String, FileError>;
 
     /// Writes the commands to a script. The solution of a task also records the `state` it has reached.
     fn write_script(

@@ -24,7 +24,7 @@ pub struct ObservedFiles<S> {
     pub farewell: String,
 }
 
-impl<S: Store> SaveFiles<ClusterBackend> for ObservedFiles<S> {
+impl<S: Store> SaveFiles for ObservedFiles<S> {
     fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError> {
         let error = match source {
             ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name),
@@ -70,7 +70,7 @@ impl<S: Store> SaveFiles<ClusterBackend> for ObservedFiles<S> {
 
 impl<S> TaskFiles for ObservedFiles<S> {}
 
-impl<S: Store> ExportFiles<ClusterBackend> for ObservedFiles<S> {
+impl<S: Store> ExportFiles for ObservedFiles<S> {
     fn share_commands(&mut self, _: Recording<'_>) -> Result<String, FileError> {
         Err(UnsupportedError::SharingRealCluster.into())
     }

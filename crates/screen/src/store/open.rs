@@ -16,7 +16,6 @@ use self::lecture::PreparedLecture;
 use super::error::{FileError, UnsupportedError};
 use super::files::{ClusterSource, OpenedCluster, ScreenFiles};
 use super::markdown::{LectureOrigin, OpenMarkdownLecture};
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 
 /// Default number of servers.
@@ -76,18 +75,18 @@ pub(crate) enum ActivityAfterOpen {
 pub(crate) trait LectureClusterOpener {
     /// Opens the cluster of the scene or chapter at index `part`, with a title and without a past. If
     /// one of its first `played_count` notes restarts the part, the latest such start is opened.
-    fn open_part_cluster<W: Playable>(
+    fn open_part_cluster(
         &self,
-        files: &mut dyn ScreenFiles<W>,
+        files: &mut dyn ScreenFiles,
         part: usize,
         played_count: usize,
     ) -> Result<OpenedCluster, FileError>;
 }
 
 impl LectureClusterOpener for Lecture {
-    fn open_part_cluster<W: Playable>(
+    fn open_part_cluster(
         &self,
-        files: &mut dyn ScreenFiles<W>,
+        files: &mut dyn ScreenFiles,
         part: usize,
         _played_count: usize,
     ) -> Result<OpenedCluster, FileError> {
@@ -106,9 +105,9 @@ impl LectureClusterOpener for Lecture {
 }
 
 impl LectureClusterOpener for Course {
-    fn open_part_cluster<W: Playable>(
+    fn open_part_cluster(
         &self,
-        files: &mut dyn ScreenFiles<W>,
+        files: &mut dyn ScreenFiles,
         part: usize,
         played_count: usize,
     ) -> Result<OpenedCluster, FileError> {
@@ -132,7 +131,7 @@ impl ResolvedOpenRequest {
     }
 }
 
-impl<W: Playable> dyn ScreenFiles<W> + '_ {
+impl dyn ScreenFiles + '_ {
     /// Opens the cluster that `opening` asks for, and decides which activity follows. After a failure,
     /// the current cluster is still the one that is saved and shared.
     pub(crate) fn open_cluster_and_choose_activity(

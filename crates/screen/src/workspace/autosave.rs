@@ -9,7 +9,6 @@ use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::ClusterView;
 
 use super::Workspace;
-use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::view::{Host, Pace};
 use crate::store::autosaver::{AutosaveFingerprint, Autosaver};
@@ -37,7 +36,7 @@ pub(crate) enum LeaveReason {
     Quitting,
 }
 
-impl<W: Playable> Workspace<W> {
+impl Workspace {
     /// True if the user has changed the run, in this session or in the save that it continues.
     pub(crate) fn has_work(&self) -> bool {
         self.session.user_action_count() > 0 || self.autosave.saver.continued_version.is_some()

@@ -4,11 +4,10 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, NodeView};
 
 use super::Workspace;
-use crate::cluster::session::Playable;
 use crate::describe::request;
 use crate::state::view::Overlay;
 
-impl<W: Playable> Workspace<W> {
+impl Workspace {
     /// Updates the parts of the view that are derived from the cluster, such as the followed
     /// leader, the server that `r` restarts, and the latest requests.
     pub(crate) fn refresh_view(&mut self) {

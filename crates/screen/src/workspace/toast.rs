@@ -6,7 +6,6 @@ use raft_consensus::types::NodeId;
 use raft_simulator::explain::UnobservedLeader;
 
 use super::Workspace;
-use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::situation::describe_unobserved_leader;
 use crate::input::keymap::key_for;
@@ -78,7 +77,7 @@ pub(crate) struct CanThisHappenVerdict {
     pub(crate) is_bad: bool,
 }
 
-impl<W: Playable> Workspace<W> {
+impl Workspace {
     pub(crate) fn show_notice(&mut self, text: impl Into<String>) {
         self.show_toast(text.into(), false);
     }

@@ -8,7 +8,6 @@ use std::time::Duration;
 use raft_play_files::save::SaveFolders;
 use raft_play_files::save::share::Begun;
 use raft_play_screen::app::{App, Start};
-use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::speed::Speed;
@@ -28,7 +27,7 @@ pub(crate) const FRAME: Duration = Duration::from_millis(50);
 
 /// Sends keys and commands to the app, and reads its screen. Most methods can be chained.
 pub(crate) struct Learner {
-    pub(crate) app: App<ClusterBackend>,
+    pub(crate) app: App,
 }
 
 impl Learner {

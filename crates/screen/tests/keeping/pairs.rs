@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use raft_play_files::save::{self, SavedRun};
 use raft_play_screen::app::App;
-use raft_play_screen::cluster::backend::ClusterBackend;
 use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
 
-pub(crate) type Screen = App<ClusterBackend>;
+pub(crate) type Screen = App;
 
 /// A platform on which the program runs. Its default value has an empty storage.
 pub(crate) trait Host: Default {

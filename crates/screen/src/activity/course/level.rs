@@ -2,7 +2,6 @@
 
 use super::CourseActivity;
 use crate::activity::playback::SlidePosition;
-use crate::cluster::session::Playable;
 use crate::describe::request;
 use crate::levels::attack::{AttemptState, LevelAttempt};
 use crate::levels::game::{LevelMove, LevelSetup};
@@ -18,9 +17,9 @@ const REPLAY_STEP: usize = 1;
 
 impl CourseActivity {
     /// Reopens the level's cluster, and starts to play `moves`. `None` plays the level's solution.
-    pub(super) fn restart_attempt<W: Playable>(
+    pub(super) fn restart_attempt(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         moves: Option<&[LevelMove]>,
     ) -> Result<(), String> {
         let SlidePosition { scene, note, .. } = self.playback.position;
@@ -42,7 +41,7 @@ impl CourseActivity {
 
     /// Starts a new attempt. With the rule on, replays the learner's winning moves, or the level's
     /// solution if the last win was not in this level.
-    pub(super) fn start_level<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    pub(super) fn start_level(&mut self, cx: &mut Workspace) -> Result<(), String> {
         self.is_solution_shown = false;
         if !self.current_step().defends {
             return self.restart_attempt(cx, Some(&[]));
@@ -59,9 +58,9 @@ impl CourseActivity {
 
     /// Handles an action that has a special meaning in a level. Returns `None` for any other
     /// action, and outside of levels.
-    pub(super) fn handle_level_action<W: Playable>(
+    pub(super) fn handle_level_action(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         action: Learn,
     ) -> Option<Result<(), String>> {
         let attempt = self.attempt.as_ref()?;
@@ -104,11 +103,7 @@ impl CourseActivity {
         Some(result)
     }
 
-    fn go_to_level_step<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        step_index: usize,
-    ) -> Result<(), String> {
+    fn go_to_level_step(&mut self, cx: &mut Workspace, step_index: usize) -> Result<(), String> {
         let step_start = SlidePosition {
             note: step_index,
             is_played: false,
@@ -118,7 +113,7 @@ impl CourseActivity {
     }
 
     /// Shows the idea of the level, or else searches for a win and names its next move.
-    fn give_level_hint<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn give_level_hint(&mut self, cx: &mut Workspace) {
         self.skip_running_turns(cx);
 
         // Asking twice in a row switches between the idea and a move. Otherwise the idea comes
@@ -163,7 +158,7 @@ impl CourseActivity {
     }
 
     /// Replays the attempt without its last move, and selects the server of that move.
-    fn undo_last_move<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
+    fn undo_last_move(&mut self, cx: &mut Workspace) -> Result<(), String> {
         let mut moves = self
             .attempt
             .as_ref()
@@ -183,7 +178,7 @@ impl CourseActivity {
     }
 
     /// Uses a tool on the selected server, as the next move of the attempt.
-    fn make_move_with_tool<W: Playable>(&mut self, cx: &mut Workspace<W>, tool: Tool) -> Result<(), String> {
+    fn make_move_with_tool(&mut self, cx: &mut Workspace, tool: Tool) -> Result<(), String> {
         // Read the selection first, because skipping turns can change it.
         let selected = cx.view.selected(cx.session.cluster());
         self.skip_running_turns(cx);
@@ -201,7 +196,7 @@ impl CourseActivity {
         Ok(())
     }
 
-    pub(super) fn skip_running_turns<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn skip_running_turns(&mut self, cx: &mut Workspace) {
         if let Some(attempt) = &mut self.attempt {
             attempt.skip_remaining_turns(&mut cx.session);
         }
@@ -210,7 +205,7 @@ impl CourseActivity {
 
     /// Updates the view and the progress from the attempt: time runs only during a turn, and a win
     /// is recorded. Must be called whenever a turn has started or ended.
-    pub(super) fn sync_view_and_record_win<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn sync_view_and_record_win(&mut self, cx: &mut Workspace) {
         let Some(attempt) = &self.attempt else { return };
         cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
 

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{CourseActivity, CourseActivityKind};
 use crate::activity::playback::SlidePosition;
-use crate::cluster::session::Playable;
 use crate::levels::attack::LevelAttempt;
 use crate::levels::game::LevelMove;
 use crate::workspace::Workspace;
@@ -54,9 +53,9 @@ impl CourseActivity {
     }
 
     /// Returns to `place`, unless these chapters lack its step.
-    pub(in crate::activity) fn restore_place<W: Playable>(
+    pub(in crate::activity) fn restore_place(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         place: CoursePlace,
     ) -> Result<(), String> {
         let SlidePosition { scene, note, .. } = place.position;

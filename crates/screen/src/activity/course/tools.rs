@@ -5,7 +5,6 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Settings};
 
-use crate::cluster::session::Playable;
 use crate::levels::game::{has_long_election_timeouts, has_rare_heartbeats};
 use crate::state::course::Tool;
 use crate::state::view::Pace;
@@ -16,11 +15,7 @@ use crate::workspace::Workspace;
 const EXPERIMENT_DURATION: Duration = Duration::from_millis(450);
 
 /// Uses a tool that the step did not ask for, and lets time run to show its effect.
-pub(super) fn experiment_with_tool<W: Playable>(
-    cx: &mut Workspace<W>,
-    tool: Tool,
-    server: NodeId,
-) -> Result<(), String> {
+pub(super) fn experiment_with_tool(cx: &mut Workspace, tool: Tool, server: NodeId) -> Result<(), String> {
     let cluster = cx.session.cluster();
     if let Some(refusal) = tool.explain_refusal_with_advice(server, cluster) {
         return Err(refusal);
@@ -45,7 +40,7 @@ pub(super) fn experiment_with_tool<W: Playable>(
 
 /// Switches all rules on and restores the default timers, so that the playground gets ordinary
 /// Raft.
-pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn restore_default_rules_and_timers(cx: &mut Workspace) {
     let settings = cx.session.cluster().settings.clone();
     execute_scripted_commands(cx, settings.rules.incomplete().map(Command::Keep));
 
@@ -54,7 +49,7 @@ pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut Workspace<W
     }
 }
 
-fn restore_default_timers<W: Playable>(cx: &mut Workspace<W>) {
+fn restore_default_timers(cx: &mut Workspace) {
     let defaults = Settings::default();
     let cluster = cx.session.cluster();
     let to_millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
@@ -81,10 +76,7 @@ fn restore_default_timers<W: Playable>(cx: &mut Workspace<W>) {
     execute_scripted_commands(cx, commands);
 }
 
-fn execute_scripted_commands<W: Playable>(
-    cx: &mut Workspace<W>,
-    commands: impl IntoIterator<Item = Command>,
-) {
+fn execute_scripted_commands(cx: &mut Workspace, commands: impl IntoIterator<Item = Command>) {
     for command in commands {
         cx.session.go_on();
         // Errors are expected: without a running follower, there is no timer to spread.

@@ -9,7 +9,6 @@ use raft_play_files::teaching::slides::{AuthorFinding, LecturePart, LectureSlide
 
 use super::LectureActivity;
 use crate::activity::playback::SlidePosition;
-use crate::cluster::session::Playable;
 use crate::state::view::Host;
 use crate::store::files::ScreenFiles;
 use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
@@ -52,9 +51,9 @@ impl WatchedFile {
     }
 
     /// Reads the file if a poll is due. Returns its text or its read error once after each change.
-    fn poll_for_change<W>(
+    fn poll_for_change(
         &mut self,
-        files: &dyn ScreenFiles<W>,
+        files: &dyn ScreenFiles,
         wall_time: Duration,
     ) -> Option<Result<String, String>> {
         self.time_since_poll = self.time_since_poll.saturating_add(wall_time);
@@ -82,11 +81,7 @@ impl WatchedFile {
 impl LectureActivity {
     /// Polls the lecture file, and shows the slide that the author has changed. If the new text has a
     /// mistake, the last good version stays.
-    pub(super) fn reload_markdown_if_edited<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        wall_time: Duration,
-    ) {
+    pub(super) fn reload_markdown_if_edited(&mut self, cx: &mut Workspace, wall_time: Duration) {
         // Reloading replaces the cluster, which would close the dialog in which the user is typing.
         if cx.view.overlay.is_some() {
             return;
@@ -106,7 +101,7 @@ impl LectureActivity {
     }
 
     /// Compiles the edited `text` of the lecture, and jumps to the first slide that has changed.
-    fn replace_markdown<W: Playable>(&mut self, cx: &mut Workspace<W>, text: String) -> Result<(), String> {
+    fn replace_markdown(&mut self, cx: &mut Workspace, text: String) -> Result<(), String> {
         let Some(markdown) = self.markdown.clone() else {
             return Ok(());
         };

@@ -5,7 +5,6 @@ use raft_play_files::teaching::slides::{ClusterVisibility, SlideAddress};
 
 use super::{LectureActivity, is_same_slide};
 use crate::activity::playback::ScenePlayback;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::slide::{ChosenAnswer, LectureSlides, ShownSlide};
 use crate::state::view::Pace;
@@ -23,7 +22,7 @@ impl LectureActivity {
     }
 
     /// Answers the open question with the choice at index `choice`, and plays its slide.
-    pub(crate) fn choose_answer<W: Playable>(&mut self, cx: &mut Workspace<W>, choice: usize) {
+    pub(crate) fn choose_answer(&mut self, cx: &mut Workspace, choice: usize) {
         self.chosen_answer = Some(ChosenAnswer {
             question_position: self.playback.position,
             choice,
@@ -41,7 +40,7 @@ impl LectureActivity {
     }
 
     /// Updates the slide on the screen after the playback has moved, or the user has acted.
-    pub(super) fn sync_slide_with_playback<W: Playable>(&mut self, cx: &Workspace<W>) {
+    pub(super) fn sync_slide_with_playback(&mut self, cx: &Workspace) {
         let position = self.playback.position;
         if self.shown_slide.position != position {
             self.rebuild_shown_slide();
@@ -109,10 +108,10 @@ impl ScenePlayback<Lecture> {
 
 /// Plays a whole lecture without animation, and calls `visit` at each position. The screen must show
 /// the start of the lecture's first part.
-pub(crate) fn play_and_visit_each_slide<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn play_and_visit_each_slide(
+    cx: &mut Workspace,
     prepared: PreparedLecture,
-    mut visit: impl FnMut(&mut Workspace<W>, ShownSlide, SlideAddress),
+    mut visit: impl FnMut(&mut Workspace, ShownSlide, SlideAddress),
 ) {
     let mut playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, (0, 0));
     loop {

@@ -8,7 +8,7 @@ use raft_play_files::lesson::{LectureNote, SceneNote};
 use raft_play_files::teaching::slides::step_of_note;
 
 use crate::activity::playback::execute_note_and_set_goal;
-use crate::cluster::session::{Playable, TimelinePoint};
+use crate::cluster::session::TimelinePoint;
 use crate::workspace::Workspace;
 
 /// The points of the timeline that the notes of a scene describe.
@@ -47,7 +47,7 @@ impl ScenePlan {
 
     /// Goes to the cluster after `step_count` steps, without animation. If that cluster is unknown
     /// and can't be computed, stays where it is and returns false.
-    pub(super) fn go_to_cluster<W: Playable>(&mut self, cx: &mut Workspace<W>, step_count: usize) -> bool {
+    pub(super) fn go_to_cluster(&mut self, cx: &mut Workspace, step_count: usize) -> bool {
         let origin = cx.session.current_point();
 
         let has_arrived = if self.is_scripted(&cx.view.notes.steps) {
@@ -64,7 +64,7 @@ impl ScenePlan {
     }
 
     /// Goes to the last known point up to `step_count`, and plays the remaining steps from there.
-    fn play_steps_from_known_point<W: Playable>(&mut self, cx: &mut Workspace<W>, step_count: usize) -> bool {
+    fn play_steps_from_known_point(&mut self, cx: &mut Workspace, step_count: usize) -> bool {
         // A point is lost if the timeline has removed its branch.
         let mut known_points = self.points.range(..=step_count).rev();
         let Some((&known_count, _)) = known_points.find(|(_, point)| cx.session.go_to_point(**point)) else {
@@ -90,11 +90,7 @@ impl ScenePlan {
 
     /// Gives the commands of `step`, and sets its goal. Commands that the user has recorded at a
     /// later time stay behind on their branch.
-    pub(super) fn begin_step<W: Playable>(
-        &self,
-        cx: &mut Workspace<W>,
-        step: &LectureNote,
-    ) -> Result<(), String> {
+    pub(super) fn begin_step(&self, cx: &mut Workspace, step: &LectureNote) -> Result<(), String> {
         if step.again {
             let is_at_start = self
                 .point_after(0)

@@ -12,7 +12,7 @@ use super::plan::ScenePlan;
 use super::step::{has_user_done_step, is_condition_met};
 use super::{advance_note_if_condition_met, show_end_of_notes_notice, turn_note};
 use crate::activity::pace::SlidePace;
-use crate::cluster::session::{Playable, TimelinePoint};
+use crate::cluster::session::TimelinePoint;
 use crate::cluster::story::TimeDirection;
 use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace};
@@ -118,7 +118,7 @@ impl NotePlayback {
     }
 
     /// Starts to watch the current note, if it is new. Must be called before the cluster can change.
-    pub(crate) fn watch_current_note<W: Playable>(&mut self, cx: &Workspace<W>) {
+    pub(crate) fn watch_current_note(&mut self, cx: &Workspace) {
         let notes = &cx.view.notes;
         let is_watched = self
             .shown_note
@@ -129,7 +129,7 @@ impl NotePlayback {
     }
 
     /// Remembers that the current note has appeared beside the current cluster.
-    fn record_shown_note<W: Playable>(&mut self, cx: &Workspace<W>) {
+    fn record_shown_note(&mut self, cx: &Workspace) {
         let notes = &cx.view.notes;
         let position = current_position(notes);
         let point = cx.session.current_point();
@@ -153,7 +153,7 @@ impl NotePlayback {
 
     /// Ends the playback if the user has moved the cluster, and turns the note if they have met its
     /// condition. Must be called after each action of the user.
-    pub(crate) fn follow_user_action<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn follow_user_action(&mut self, cx: &mut Workspace) {
         if let Some(playing) = &self.playing_step
             && (playing.latest_point != cx.session.current_point() || cx.view.pace == Pace::ToNextLine)
         {
@@ -167,7 +167,7 @@ impl NotePlayback {
     }
 
     /// Turns the note if its step is over. Must be called after the cluster's time has advanced.
-    pub(crate) fn follow_time<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
+    pub(crate) fn follow_time(&mut self, cx: &mut Workspace, is_goal_met: bool) {
         let Some(playing) = &mut self.playing_step else {
             return self.turn_if_user_has_met_condition(cx, true);
         };
@@ -178,7 +178,7 @@ impl NotePlayback {
         }
     }
 
-    fn turn_if_user_has_met_condition<W: Playable>(&mut self, cx: &mut Workspace<W>, has_time_passed: bool) {
+    fn turn_if_user_has_met_condition(&mut self, cx: &mut Workspace, has_time_passed: bool) {
         let has_turned = advance_note_if_condition_met(&mut self.guide, cx, has_time_passed);
         if has_turned {
             self.has_user_moved_cluster |= self.has_left_note(cx);
@@ -192,11 +192,7 @@ impl NotePlayback {
     }
 
     /// Handles `PgDn` or `PgUp`.
-    pub(crate) fn go_to_adjacent_note<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        direction: TimeDirection,
-    ) {
+    pub(crate) fn go_to_adjacent_note(&mut self, cx: &mut Workspace, direction: TimeDirection) {
         if self.is_playing() {
             return match direction {
                 TimeDirection::Forward => self.skip_to_end_of_step(cx),
@@ -217,7 +213,7 @@ impl NotePlayback {
     }
 
     /// Shows a note or its answer, with its cluster.
-    pub(crate) fn go_to_note<W: Playable>(&mut self, cx: &mut Workspace<W>, target: SlidePosition) {
+    pub(crate) fn go_to_note(&mut self, cx: &mut Workspace, target: SlidePosition) {
         if self.must_leave_cluster_alone(cx) {
             return self.show_position(cx, target);
         }
@@ -248,19 +244,19 @@ impl NotePlayback {
     }
 
     /// True if a script has changed the cluster. Its later lines rely on that change.
-    fn must_leave_cluster_alone<W: Playable>(&mut self, cx: &Workspace<W>) -> bool {
+    fn must_leave_cluster_alone(&mut self, cx: &Workspace) -> bool {
         self.has_user_moved_cluster |= self.has_left_note(cx);
         cx.toast_state.is_in_script && self.has_user_moved_cluster
     }
 
     /// True if the cluster has moved since the current note appeared.
-    pub(crate) fn has_left_note<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(crate) fn has_left_note(&self, cx: &Workspace) -> bool {
         self.shown_note
             .is_some_and(|shown| shown.point != cx.session.current_point())
     }
 
     /// Plays the current step, or only turns the note if nothing is left to play.
-    fn go_forward<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn go_forward(&mut self, cx: &mut Workspace) {
         let Some(shown) = self.shown_note else {
             return;
         };
@@ -283,7 +279,7 @@ impl NotePlayback {
     }
 
     /// Shows the next text with its cluster, if no step leads to it.
-    fn turn_without_step<W: Playable>(&mut self, cx: &mut Workspace<W>, shown: ShownNote) {
+    fn turn_without_step(&mut self, cx: &mut Workspace, shown: ShownNote) {
         let point = cx.session.current_point();
 
         if self.plan.is_scripted(&cx.view.notes.steps) {
@@ -307,7 +303,7 @@ impl NotePlayback {
     }
 
     /// Shows the previous note with its cluster. At the first note, only restores its cluster.
-    fn go_back<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn go_back(&mut self, cx: &mut Workspace) {
         let mut position = current_position(&cx.view.notes);
         if position.is_played {
             position.is_played = false;
@@ -324,14 +320,14 @@ impl NotePlayback {
     }
 
     /// Shows a note with its cluster. If that cluster is unknown, the current one stays.
-    fn return_to_position<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
+    fn return_to_position(&mut self, cx: &mut Workspace, position: SlidePosition) {
         self.return_to_plan(cx, position);
         self.show_position(cx, position);
     }
 
     /// Goes to the cluster of `position`. If that leaves commands of the user behind, undo returns to
     /// them.
-    fn return_to_plan<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
+    fn return_to_plan(&mut self, cx: &mut Workspace, position: SlidePosition) {
         let was_playing = self.playing_step.take().is_some();
         cx.session.forget_goal();
 
@@ -371,7 +367,7 @@ impl NotePlayback {
     }
 
     /// Returns to the run that the notes have left, and to the note that was shown then.
-    pub(crate) fn return_to_left_run<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn return_to_left_run(&mut self, cx: &mut Workspace) {
         let Some(run) = self.left_run.take() else {
             return;
         };
@@ -388,7 +384,7 @@ impl NotePlayback {
     }
 
     /// Begins to play `step`. If its goal is met at once, or can't be met, also finishes it.
-    fn play_step<W: Playable>(&mut self, cx: &mut Workspace<W>, step: &LectureNote) {
+    fn play_step(&mut self, cx: &mut Workspace, step: &LectureNote) {
         let start = cx.session.current_point();
         let known_end = match self.set_goal_of_step(cx, step) {
             Ok(known_end) => known_end,
@@ -422,9 +418,9 @@ impl NotePlayback {
     }
 
     /// Sets the goal of `step`, and gives its commands. Returns its end if that is known already.
-    fn set_goal_of_step<W: Playable>(
+    fn set_goal_of_step(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         step: &LectureNote,
     ) -> Result<Option<TimelinePoint>, String> {
         let is_scripted = self.plan.is_scripted(&cx.view.notes.steps);
@@ -461,7 +457,7 @@ impl NotePlayback {
     }
 
     /// Runs to the end of the step that is being played, without animation.
-    pub(crate) fn skip_to_end_of_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn skip_to_end_of_step(&mut self, cx: &mut Workspace) {
         if let Some(playing) = &self.playing_step {
             cx.autosave_before_blocking();
             let is_goal_met = cx.session.finish_goal(playing.deadline);
@@ -470,7 +466,7 @@ impl NotePlayback {
     }
 
     /// Shows the text that follows the played step. If its goal was not met, the note stays.
-    fn finish_step<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
+    fn finish_step(&mut self, cx: &mut Workspace, is_goal_met: bool) {
         let Some(playing) = self.playing_step.take() else {
             return;
         };
@@ -490,7 +486,7 @@ impl NotePlayback {
     }
 
     /// Returns to the start of a step that can't be played, and tells the user what to do.
-    fn give_up_step<W: Playable>(&mut self, cx: &mut Workspace<W>, start: TimelinePoint, problem: &str) {
+    fn give_up_step(&mut self, cx: &mut Workspace, start: TimelinePoint, problem: &str) {
         self.plan.abandon_script();
         cx.session.forget_goal();
         cx.session.go_to_point(start);
@@ -513,13 +509,13 @@ impl NotePlayback {
         }
     }
 
-    fn show_next_text<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn show_next_text(&mut self, cx: &mut Workspace) {
         turn_past_step(&mut cx.view.notes);
         self.show_position(cx, current_position(&cx.view.notes));
     }
 
     /// Shows a note beside the current cluster, and pauses.
-    fn show_position<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
+    fn show_position(&mut self, cx: &mut Workspace, position: SlidePosition) {
         self.stop_playing();
         cx.session.forget_goal();
         cx.pause();
@@ -540,7 +536,7 @@ impl NotePlayback {
 }
 
 /// Says that the current step's goal does not come, without giving away the answer to a question.
-fn describe_missing_goal<W: Playable>(cx: &Workspace<W>) -> String {
+fn describe_missing_goal(cx: &Workspace) -> String {
     let notes = &cx.view.notes;
     match pending_step(notes).until {
         Some(condition) if !notes.ask() => {

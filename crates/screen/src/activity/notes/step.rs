@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_play_files::lesson::{CommandKind, LectureNote, Watch};
 use raft_simulator::playground::{ClusterView, Command, Moment, TimedCommand};
 
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 
 /// True if `step` has a condition, and `cluster` meets it after the user has given `commands`.
 pub(super) fn is_condition_met(step: &LectureNote, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
@@ -15,9 +15,9 @@ pub(super) fn is_condition_met(step: &LectureNote, cluster: &ClusterView, comman
 
 /// True if the user has done `step` by hand since its note appeared, at the moment `shown_at`.
 /// `was_condition_met` is true if the step's condition held even then.
-pub(super) fn has_user_done_step<W: Playable>(
+pub(super) fn has_user_done_step(
     step: &LectureNote,
-    session: &RewindableCluster<W>,
+    session: &RewindableCluster,
     shown_at: Moment,
     was_condition_met: bool,
 ) -> bool {

@@ -2,11 +2,10 @@
 
 use crate::activity::UserActivity;
 use crate::app::handlers::homework;
-use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 
 /// Writes the solution to its file. In the past, the user must ask twice.
-pub(crate) fn hand_in_solution<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn hand_in_solution(cx: &mut Workspace, activity: &mut UserActivity) {
     // After an undo, the later part of the run is no longer wanted.
     let omits_work = cx.session.whole_run().until > cx.session.cluster().now
         || cx.session.whole_run().commands.len() > cx.session.commands().len();
@@ -23,7 +22,7 @@ pub(crate) fn hand_in_solution<W: Playable>(cx: &mut Workspace<W>, activity: &mu
     homework::export_solution(cx);
 }
 
-fn ask_about_handing_in_past<W: Playable>(cx: &mut Workspace<W>) {
+fn ask_about_handing_in_past(cx: &mut Workspace) {
     let now = cx.session.cluster().now;
     let problem = format!("This is the past, so the file would lack all that happens after {now} s.");
     let end_key = cx.toast_state.key_or_command_for("end");

@@ -11,13 +11,12 @@ use raft_play_files::teaching::slides::{
 
 use crate::activity::UserActivity;
 use crate::app::handlers::saving;
-use crate::cluster::session::Playable;
 use crate::state::view::Notes;
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::markdown::compile_exported_lecture;
 use crate::workspace::Workspace;
 
-pub(crate) fn delete_latest_slide<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn delete_latest_slide(cx: &mut Workspace) {
     match cx.session.delete_latest_bookmark() {
         Some(text) => cx.show_notice(format!("Deleted: {text}")),
         None => cx.show_error("There is no slide up to this moment"),
@@ -25,7 +24,7 @@ pub(crate) fn delete_latest_slide<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Pauses, and adds a slide with this text at the shown moment.
-pub(crate) fn add_slide<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity, text: &str) {
+pub(crate) fn add_slide(cx: &mut Workspace, activity: &mut UserActivity, text: &str) {
     cx.pause();
     cx.session.add_slide_bookmark(text);
 
@@ -47,8 +46,8 @@ pub(crate) fn add_slide<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserA
 }
 
 /// Writes the open Markdown lecture to a file. If none is open, converts the current branch.
-fn save_lecture<W: Playable>(
-    cx: &mut Workspace<W>,
+fn save_lecture(
+    cx: &mut Workspace,
     activity: &UserActivity,
     name: &str,
     overwrite: Overwrite,
@@ -68,10 +67,7 @@ fn save_lecture<W: Playable>(
 }
 
 /// Converts the current branch and its slides to a lecture, and checks that it can be read back.
-fn convert_run_to_lecture<W: Playable>(
-    cx: &mut Workspace<W>,
-    name: &str,
-) -> Result<ExportedLecture, FileError> {
+fn convert_run_to_lecture(cx: &mut Workspace, name: &str) -> Result<ExportedLecture, FileError> {
     if cx.view.assignment.is_some() {
         return Err(TaskActionError::NoLecture.into());
     }
@@ -87,8 +83,8 @@ fn convert_run_to_lecture<W: Playable>(
 }
 
 /// Saves the cluster, or writes a Markdown lecture if `name` has the extension of one.
-pub(crate) fn save_cluster_or_lecture<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn save_cluster_or_lecture(
+    cx: &mut Workspace,
     activity: &UserActivity,
     name: &str,
     overwrite: Overwrite,

@@ -14,7 +14,7 @@ use super::refresh;
 use crate::activity::UserActivity;
 use crate::app::handlers::travel;
 use crate::cluster::progress::WORK_TIMEOUT;
-use crate::cluster::session::{Playable, Recording, SessionHistoryRecovery};
+use crate::cluster::session::{Recording, SessionHistoryRecovery};
 use crate::state::view::{Pace, Toast};
 use crate::store::files::Repeat;
 use crate::workspace::Workspace;
@@ -42,11 +42,7 @@ fn starts_at_first_note(past: &Past, notes: &[SceneNote]) -> bool {
 }
 
 /// Starts to recover the past of the cluster, if its save has one.
-pub(crate) fn begin_recovering_past<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &mut UserActivity,
-    pose: Pose,
-) {
+pub(crate) fn begin_recovering_past(cx: &mut Workspace, activity: &mut UserActivity, pose: Pose) {
     cx.recovery = None;
     let Some(past) = cx.session.world_mut().replace_past(None) else {
         return;
@@ -78,13 +74,13 @@ pub(crate) fn begin_recovering_past<W: Playable>(
 }
 
 /// Advances any running recovery for the time that is available between two frames.
-pub(crate) fn advance_recovery_for_frame<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn advance_recovery_for_frame(cx: &mut Workspace, activity: &mut UserActivity) {
     advance_recovery(cx, activity, TIME_LIMIT_PER_FRAME);
 }
 
 /// Blocks until the whole past is recovered. If the user cancels or time runs out, continues
 /// without the past.
-pub(crate) fn block_until_past_recovered<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn block_until_past_recovered(cx: &mut Workspace, activity: &mut UserActivity) {
     let mut work = cx.session.start_progress_tracker("recovering the past");
     while cx.recovery.is_some() {
         let is_cancelled = !work.goes_on(VirtualTime::default());
@@ -105,18 +101,18 @@ pub(crate) fn block_until_past_recovered<W: Playable>(cx: &mut Workspace<W>, act
 }
 
 /// Stops the running recovery because the user has asked for that.
-pub(crate) fn skip_recovery<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn skip_recovery(cx: &mut Workspace, activity: &mut UserActivity) {
     cancel_recovery(cx, activity, "you skipped it".to_owned());
 }
 
 /// Stops the running recovery, and continues with the stored state alone.
-fn cancel_recovery<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity, reason: String) {
+fn cancel_recovery(cx: &mut Workspace, activity: &mut UserActivity, reason: String) {
     cx.recovery = None;
     apply_recovery_result(cx, activity, Err(reason));
 }
 
 /// Removes the toast with the progress of the recovery, as the next frame would.
-pub(crate) fn clear_recovery_progress_toast<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn clear_recovery_progress_toast(cx: &mut Workspace) {
     // The progress toast is created with no time left.
     if cx.toast_state.time_left.is_zero() {
         cx.view.toast = None;
@@ -125,13 +121,13 @@ pub(crate) fn clear_recovery_progress_toast<W: Playable>(cx: &mut Workspace<W>) 
 
 /// Advances any running recovery for as long as an action may wait. Returns true if no recovery
 /// is running afterwards.
-pub(crate) fn try_finish_recovery<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) -> bool {
+pub(crate) fn try_finish_recovery(cx: &mut Workspace, activity: &mut UserActivity) -> bool {
     advance_recovery(cx, activity, TIME_LIMIT_PER_ACTION);
     cx.recovery.is_none()
 }
 
 /// Advances any running recovery until it ends, or until `time_limit` of wall time has passed.
-fn advance_recovery<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity, time_limit: Duration) {
+fn advance_recovery(cx: &mut Workspace, activity: &mut UserActivity, time_limit: Duration) {
     let Some(mut recovery) = cx.recovery.take() else {
         return;
     };
@@ -152,7 +148,7 @@ fn advance_recovery<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActiv
 
 /// Shows the progress in a toast that lasts until the next frame. The toast is set directly, so
 /// that it is not written to the journal.
-fn show_recovery_progress<W: Playable>(cx: &mut Workspace<W>, recovery: &SessionHistoryRecovery<W>) {
+fn show_recovery_progress(cx: &mut Workspace, recovery: &SessionHistoryRecovery) {
     let (now, end) = recovery.progress();
     cx.view.toast = Some(Toast {
         text: format!("Recovering the past: {now} of {end} s. Esc continues without it"),
@@ -163,8 +159,8 @@ fn show_recovery_progress<W: Playable>(cx: &mut Workspace<W>, recovery: &Session
 }
 
 /// Adopts the recovered past. After a failure, pauses at the stored state and says why.
-fn apply_recovery_result<W: Playable>(
-    cx: &mut Workspace<W>,
+fn apply_recovery_result(
+    cx: &mut Workspace,
     activity: &mut UserActivity,
     recovery_result: Result<Past, String>,
 ) {
@@ -201,7 +197,7 @@ fn apply_recovery_result<W: Playable>(
 }
 
 /// Turns a run whose past could not be recovered into free play that belongs to no save.
-fn detach_from_save_and_task<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+fn detach_from_save_and_task(cx: &mut Workspace, activity: &mut UserActivity) {
     // The save still has the past that this run lacks, so the run must not replace the save.
     cx.autosave.saver.continued_version = None;
     if let Some(named_save) = &mut cx.autosave.user_named_save {
@@ -215,7 +211,7 @@ fn detach_from_save_and_task<W: Playable>(cx: &mut Workspace<W>, activity: &mut 
 }
 
 /// Schedules a script for [`catch_up`], which warns if the run differs from the recorded one.
-pub(crate) fn repeat_script<W: Playable>(cx: &mut Workspace<W>, script: Script) {
+pub(crate) fn repeat_script(cx: &mut Workspace, script: Script) {
     let last_command_time = script.commands.last().map(|command| command.at);
     let Some(until) = script.until.or(last_command_time) else {
         // A share code that contains only a state has nothing to replay.
@@ -234,7 +230,7 @@ pub(crate) fn repeat_script<W: Playable>(cx: &mut Workspace<W>, script: Script) 
 
 /// Warns if the replay of a script has not reached the recorded state. If the script has no
 /// such state, warns if another version of the simulator recorded it.
-fn warn_if_replay_differs<W: Playable>(cx: &mut Workspace<W>, script: &Script) {
+fn warn_if_replay_differs(cx: &mut Workspace, script: &Script) {
     match script.expected() {
         Some(expected_state) if expected_state != Fingerprint::of(cx.session.cluster()) => {
             cx.show_lasting_error(
@@ -251,7 +247,7 @@ fn warn_if_replay_differs<W: Playable>(cx: &mut Workspace<W>, script: &Script) {
 }
 
 /// Replays a recorded run up to its last moment or its first error, and pauses there.
-pub(crate) fn replay<W: Playable>(cx: &mut Workspace<W>, recording: Recording<'_>) -> Result<(), String> {
+pub(crate) fn replay(cx: &mut Workspace, recording: Recording<'_>) -> Result<(), String> {
     let Recording {
         commands,
         until,
@@ -266,7 +262,7 @@ pub(crate) fn replay<W: Playable>(cx: &mut Workspace<W>, recording: Recording<'_
 }
 
 /// Schedules a recorded run for [`catch_up`], after the commands that are scheduled already.
-pub(crate) fn repeat_later<W: Playable>(cx: &mut Workspace<W>, run: Repeat) {
+pub(crate) fn repeat_later(cx: &mut Workspace, run: Repeat) {
     let scheduled_run = cx.pending_run_replay.run.take().unwrap_or_default();
     let mut commands = scheduled_run.commands;
     commands.extend(run.commands);
@@ -274,7 +270,7 @@ pub(crate) fn repeat_later<W: Playable>(cx: &mut Workspace<W>, run: Repeat) {
 }
 
 /// Continues to recover the past, and replays the scheduled run. Shows any error.
-pub(crate) fn catch_up<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn catch_up(cx: &mut Workspace, activity: &mut UserActivity) {
     let had_pending_work = cx.recovery.is_some() || cx.pending_run_replay.run.is_some();
     advance_recovery_and_replay(cx, activity);
 
@@ -286,7 +282,7 @@ pub(crate) fn catch_up<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserAc
 
 /// Advances the recovery by one frame. If a run is scheduled, finishes the recovery and then
 /// replays the run.
-fn advance_recovery_and_replay<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+fn advance_recovery_and_replay(cx: &mut Workspace, activity: &mut UserActivity) {
     advance_recovery_for_frame(cx, activity);
 
     // The recovered past replaces the session, so it must be complete before commands follow.

@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use crate::activity::UserActivity;
 use crate::app::handlers::saving;
-use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 
 /// Lets the activity and the automatic saves react to changes in the cluster.
 ///
 /// Must be called after each action with `None`, and after each tick with its wall time.
-pub(crate) fn update_activity_and_autosave<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn update_activity_and_autosave(
+    cx: &mut Workspace,
     activity: &mut UserActivity,
     elapsed: Option<Duration>,
 ) {
@@ -23,7 +22,7 @@ pub(crate) fn update_activity_and_autosave<W: Playable>(
 }
 
 /// Refreshes the view, and lets the notes see the cluster.
-pub(crate) fn refresh_view_and_notes<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn refresh_view_and_notes(cx: &mut Workspace, activity: &mut UserActivity) {
     cx.refresh_view();
 
     // Once the welcome has ended, it never comes back.
@@ -35,7 +34,7 @@ pub(crate) fn refresh_view_and_notes<W: Playable>(cx: &mut Workspace<W>, activit
 }
 
 /// Updates everything that depends on the cluster, after an action of the user.
-pub(crate) fn refresh_after_action<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn refresh_after_action(cx: &mut Workspace, activity: &mut UserActivity) {
     refresh_view_and_notes(cx, activity);
     update_activity_and_autosave(cx, activity, None);
     cx.show_session_error();

@@ -7,7 +7,6 @@ use raft_play_files::teaching::slides::SlideAddress;
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::app::handlers::exports;
-use crate::cluster::session::Playable;
 use crate::state::opening::UrlFragmentParams;
 use crate::state::view::Host;
 use crate::store::markdown::OpenMarkdownLecture;
@@ -23,8 +22,8 @@ struct ShareCode {
 
 /// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt. A web page
 /// links to `included_address` instead, if there is one.
-pub(crate) fn export_share_code<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn export_share_code(
+    cx: &mut Workspace,
     activity: &UserActivity,
     included_address: Option<UrlFragmentParams>,
     file: Option<&str>,
@@ -54,7 +53,7 @@ pub(crate) fn export_share_code<W: Playable>(
 }
 
 /// Encodes the run. If it is too long, encodes only its state.
-fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, String> {
+fn encode_run_or_state(cx: &mut Workspace) -> Result<ShareCode, String> {
     let task_caveat = if cx.files.has_private_answers() {
         Some("You share only the task's handout, without any answers or commands.")
     } else if cx.view.assignment.is_some() {
@@ -84,7 +83,7 @@ fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, 
 }
 
 /// Encodes the whole run as a share code. Falls back to its commands, if they can be replayed.
-fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, String> {
+fn encode_run_for_sharing(cx: &mut Workspace) -> Result<String, String> {
     let pose = cx.prepare_plain_save();
     let run_code = cx.files.share_run(cx.session.world_mut(), pose);
     if let Some(code) = run_code {
@@ -101,12 +100,7 @@ fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, 
     code.map_err(|error| error.describe_with_hint(cx.toast_state.command_prefix()))
 }
 
-fn write_share_code<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &UserActivity,
-    code: &ShareCode,
-    file: &str,
-) {
+fn write_share_code(cx: &mut Workspace, activity: &UserActivity, code: &ShareCode, file: &str) {
     let line = match slide_to_share(cx, activity) {
         Some(address) => format!("{}&from={address}\n", code.text),
         None => format!("{}\n", code.text),
@@ -121,7 +115,7 @@ fn write_share_code<W: Playable>(
 }
 
 /// Asks the web page to copy a link with the code, and says what the link leaves out.
-fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, code: ShareCode) {
+fn share_code_on_page(cx: &mut Workspace, code: ShareCode) {
     if let Some(caveat) = code.caveat {
         cx.show_notice(caveat);
     }
@@ -131,7 +125,7 @@ fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, code: ShareCode) {
 }
 
 /// Copies the code to the clipboard, or prints it at the prompt, and says how to open it.
-fn share_code_in_terminal<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity, code: ShareCode) {
+fn share_code_in_terminal(cx: &mut Workspace, activity: &UserActivity, code: ShareCode) {
     let from_flag = match slide_to_share(cx, activity) {
         Some(address) => format!(" --from {address}"),
         None => String::new(),
@@ -153,7 +147,7 @@ fn share_code_in_terminal<W: Playable>(cx: &mut Workspace<W>, activity: &UserAct
 
 /// Returns the slide at which a shared lecture should open. `None` for its first slide, or if no
 /// Markdown is shared.
-fn slide_to_share<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Option<SlideAddress> {
+fn slide_to_share(cx: &Workspace, activity: &UserActivity) -> Option<SlideAddress> {
     activity.unchanged_markdown_lecture(&cx.session)?;
     let address = activity.ongoing_lecture().map(LectureActivity::slide_address);
     address.filter(|address| *address != SlideAddress::FIRST)

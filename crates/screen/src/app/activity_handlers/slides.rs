@@ -3,7 +3,6 @@
 use raft_play_files::teaching::slides::SlideAddress;
 
 use crate::activity::UserActivity;
-use crate::cluster::session::Playable;
 use crate::state::slide::SlidePosition;
 use crate::workspace::Workspace;
 
@@ -17,7 +16,7 @@ pub enum NoteJump {
 }
 
 /// Starts to watch the current note, if it is new. Must be called before the cluster can change.
-pub(crate) fn watch_current_note<W: Playable>(cx: &Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn watch_current_note(cx: &Workspace, activity: &mut UserActivity) {
     // Until then, the timeline lacks the run that has led to the note.
     let is_opened = cx.recovery.is_none() && cx.pending_run_replay.run.is_none();
     if is_opened {
@@ -26,30 +25,26 @@ pub(crate) fn watch_current_note<W: Playable>(cx: &Workspace<W>, activity: &mut 
 }
 
 /// Runs to the end of a scene's step that is being played. A lecture's slide keeps playing.
-pub(crate) fn skip_to_end_of_scene_step<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn skip_to_end_of_scene_step(cx: &mut Workspace, activity: &mut UserActivity) {
     if let UserActivity::Free(free) = activity {
         free.playback.skip_to_end_of_step(cx);
     }
 }
 
 /// True if undo returns to a run of the user that the notes of a scene have left.
-pub(crate) fn can_return_to_left_run<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> bool {
+pub(crate) fn can_return_to_left_run(cx: &Workspace, activity: &UserActivity) -> bool {
     let user_action_count = cx.session.user_action_count();
     matches!(activity, UserActivity::Free(free) if free.playback.has_left_run(user_action_count))
 }
 
-pub(crate) fn return_to_left_run<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn return_to_left_run(cx: &mut Workspace, activity: &mut UserActivity) {
     if let UserActivity::Free(free) = activity {
         free.playback.return_to_left_run(cx);
     }
 }
 
 /// Goes to the slide or the note with this number.
-pub(crate) fn go_to_slide<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &mut UserActivity,
-    address: SlideAddress,
-) {
+pub(crate) fn go_to_slide(cx: &mut Workspace, activity: &mut UserActivity, address: SlideAddress) {
     let result = match activity {
         UserActivity::Lecture(lecture) => lecture.go_to_slide(cx, address).map_err(String::from),
         _ => match address.numbers {
@@ -64,8 +59,8 @@ pub(crate) fn go_to_slide<W: Playable>(
 }
 
 /// Goes to a note of a scene or a task, or to its answer. `number` counts from 1.
-pub(crate) fn go_to_note<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn go_to_note(
+    cx: &mut Workspace,
     activity: &mut UserActivity,
     number: usize,
     shows_answer: bool,

@@ -10,7 +10,7 @@ use super::{refresh, slides};
 use crate::activity::UserActivity;
 use crate::app::handlers::travel;
 use crate::cluster::clock::Clock;
-use crate::cluster::session::{Playable, RewindableCluster, Ticked, WaitOutcome};
+use crate::cluster::session::{RewindableCluster, Ticked, WaitOutcome};
 use crate::cluster::speed::{self, Speed};
 use crate::cluster::story::TimeDirection;
 use crate::state::servers::Servers;
@@ -34,10 +34,7 @@ const MIN_VISIBLE_STEP: Duration = Duration::from_micros(100);
 const TICK_MAX: Duration = Duration::from_millis(100);
 
 /// Returns the time until the next tick is needed, or `None` if only input can change the screen.
-pub(crate) fn time_until_next_tick<W: Playable>(
-    cx: &Workspace<W>,
-    activity: &UserActivity,
-) -> Option<Duration> {
+pub(crate) fn time_until_next_tick(cx: &Workspace, activity: &UserActivity) -> Option<Duration> {
     let next_frame = if cx.session.is_live() {
         // A real cluster keeps running while the screen shows its past.
         Some(SLOW_FRAME)
@@ -61,12 +58,12 @@ pub(crate) fn time_until_next_tick<W: Playable>(
     deadlines.into_iter().flatten().min()
 }
 
-fn current_speed<W: Playable>(cx: &Workspace<W>) -> Speed {
+fn current_speed(cx: &Workspace) -> Speed {
     cx.view.speed_now(cx.session.cluster())
 }
 
 /// Returns the wall time between two frames while time runs. A low speed needs fewer frames.
-fn frame_interval<W: Playable>(cx: &Workspace<W>) -> Duration {
+fn frame_interval(cx: &Workspace) -> Duration {
     if cx.view.motion == Motion::Reduced {
         return REDUCED_MOTION_FRAME;
     }
@@ -80,7 +77,7 @@ fn frame_interval<W: Playable>(cx: &Workspace<W>) -> Duration {
 }
 
 /// Counts down the toast's time, and removes the toast when it runs out.
-pub(crate) fn advance_toast_timeout<W: Playable>(cx: &mut Workspace<W>, elapsed: Duration) {
+pub(crate) fn advance_toast_timeout(cx: &mut Workspace, elapsed: Duration) {
     cx.toast_state.time_left = cx.toast_state.time_left.saturating_sub(elapsed);
     if cx.toast_state.time_left.is_zero() {
         cx.view.toast = None;
@@ -88,11 +85,7 @@ pub(crate) fn advance_toast_timeout<W: Playable>(cx: &mut Workspace<W>, elapsed:
 }
 
 /// Runs the cluster for `elapsed` wall time at the current speed, and shows what has happened.
-pub(crate) fn run_cluster_for_frame<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &mut UserActivity,
-    elapsed: Duration,
-) {
+pub(crate) fn run_cluster_for_frame(cx: &mut Workspace, activity: &mut UserActivity, elapsed: Duration) {
     let elapsed = elapsed.min(TICK_MAX);
     let speed = current_speed(cx);
     let current_note = cx.view.notes.steps.get(cx.view.notes.current);
@@ -125,10 +118,10 @@ pub(crate) fn run_cluster_for_frame<W: Playable>(
 
 /// Calls `run_session`, which advances the cluster's time, while the notes follow each event.
 /// Shows an error if the cluster refuses a scheduled command meanwhile.
-pub(crate) fn advance_session_with_guide<W: Playable, T>(
-    cx: &mut Workspace<W>,
+pub(crate) fn advance_session_with_guide<T>(
+    cx: &mut Workspace,
     activity: &mut UserActivity,
-    run_session: impl FnOnce(&mut RewindableCluster<W>) -> T,
+    run_session: impl FnOnce(&mut RewindableCluster) -> T,
 ) -> T {
     slides::watch_current_note(cx, activity);
 
@@ -149,11 +142,7 @@ pub(crate) fn advance_session_with_guide<W: Playable, T>(
 }
 
 /// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
-pub(crate) fn handle_tick_result<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &mut UserActivity,
-    ticked: Ticked,
-) {
+pub(crate) fn handle_tick_result(cx: &mut Workspace, activity: &mut UserActivity, ticked: Ticked) {
     let is_handled_by_activity = activity.handle_tick_result(cx, ticked);
     if !is_handled_by_activity {
         pause_if_tick_stopped(cx, ticked);
@@ -164,7 +153,7 @@ pub(crate) fn handle_tick_result<W: Playable>(
 }
 
 /// Pauses if the tick has reached something that stops time, and tells the user why.
-fn pause_if_tick_stopped<W: Playable>(cx: &mut Workspace<W>, ticked: Ticked) {
+fn pause_if_tick_stopped(cx: &mut Workspace, ticked: Ticked) {
     match ticked {
         // A step continues past lines that the filter hides.
         Ticked::Line if is_newest_line_visible(cx) => cx.pause(),
@@ -189,7 +178,7 @@ fn pause_if_tick_stopped<W: Playable>(cx: &mut Workspace<W>, ticked: Ticked) {
 }
 
 /// Tells the user that a step has found no next line within its time limit.
-fn announce_idle_cluster<W: Playable>(cx: &mut Workspace<W>) {
+fn announce_idle_cluster(cx: &mut Workspace) {
     if is_at_end_of_recording(cx) {
         return cx.show_notice(END_OF_RECORDING);
     }
@@ -207,7 +196,7 @@ fn announce_idle_cluster<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Returns true if the filter shows the newest line of the story, or another line of the same time.
-fn is_newest_line_visible<W: Playable>(cx: &Workspace<W>) -> bool {
+fn is_newest_line_visible(cx: &Workspace) -> bool {
     let story = cx.session.story();
     let Some(last_visible_line) = story.shown_next(story.len(), TimeDirection::Back) else {
         return false;
@@ -217,7 +206,7 @@ fn is_newest_line_visible<W: Playable>(cx: &Workspace<W>) -> bool {
         .is_some_and(|newest| newest.at == story[last_visible_line].at)
 }
 
-pub(crate) fn announce_end_of_task<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn announce_end_of_task(cx: &mut Workspace) {
     let back_key = cx.toast_state.key_or_command_for("previous-row");
     let colon = cx.toast_state.command_prefix();
     cx.show_notice(format!(
@@ -225,7 +214,7 @@ pub(crate) fn announce_end_of_task<W: Playable>(cx: &mut Workspace<W>) {
     ));
 }
 
-fn announce_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
+fn announce_manual_mode(cx: &mut Workspace) {
     let list_key = cx.toast_state.key_or_command_for("messages");
     let toggle_key = cx.toast_state.key_or_command_for("manual");
     cx.show_notice(format!(
@@ -235,8 +224,8 @@ fn announce_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Executes a line such as `wait 100ms` or `until a new leader` without animation, then pauses.
 /// `last_leader` is the latest leader, which may be down by now.
-pub(crate) fn run_wait_command<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn run_wait_command(
+    cx: &mut Workspace,
     activity: &mut UserActivity,
     wait: &WaitCommand,
     last_leader: Option<NodeId>,
@@ -270,8 +259,8 @@ pub(crate) fn run_wait_command<W: Playable>(
 
 /// Lets time run as `wait` says. No ticks happen meanwhile, so this also starts the automatic saves
 /// that become due.
-pub(crate) fn wait_and_autosave<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn wait_and_autosave(
+    cx: &mut Workspace,
     activity: &mut UserActivity,
     wait: &WaitCommand,
     last_leader: Option<NodeId>,
@@ -294,7 +283,7 @@ pub(crate) fn wait_and_autosave<W: Playable>(
 }
 
 /// Pauses or resumes time.
-pub(crate) fn toggle_pause<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity) {
+pub(crate) fn toggle_pause(cx: &mut Workspace, activity: &UserActivity) {
     if cx.view.pace != Pace::Paused {
         return cx.pause();
     }
@@ -313,7 +302,7 @@ pub(crate) fn toggle_pause<W: Playable>(cx: &mut Workspace<W>, activity: &UserAc
 
 /// Resumes time, or tells the user why it can't run. Also resumes after a violation, so that
 /// the user can see the consequences.
-pub(crate) fn resume_time<W: Playable>(cx: &mut Workspace<W>, pace: Pace) {
+pub(crate) fn resume_time(cx: &mut Workspace, pace: Pace) {
     cx.session.go_on();
     cx.view.violation = None;
 
@@ -336,7 +325,7 @@ pub(crate) fn resume_time<W: Playable>(cx: &mut Workspace<W>, pace: Pace) {
 
 /// Returns true if no event is left although a server is up. That happens only in a recording,
 /// because a simulated server always has a timer.
-fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
+fn is_at_end_of_recording(cx: &Workspace) -> bool {
     let can_continue = cx.session.is_alive() || cx.session.is_manual();
     if can_continue || cx.session.violation().is_some() {
         return false;
@@ -346,7 +335,7 @@ fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
 
 /// Jumps to the next line of the Story if it has happened already. Otherwise lets time run
 /// until there is one.
-pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn go_to_next_line(cx: &mut Workspace, activity: &mut UserActivity) {
     // If the previous step is still running, finish it at once.
     if cx.view.pace == Pace::ToNextLine && cx.session.is_searching() {
         let ticked = advance_session_with_guide(cx, activity, RewindableCluster::finish_line);
@@ -363,7 +352,7 @@ pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut
 }
 
 /// Sets the next slower or faster speed. At the end of the scale, tells the user.
-pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(crate) fn change_speed(cx: &mut Workspace, direction: TimeDirection) {
     let cluster = cx.session.cluster();
     let (speed, limit) = match direction {
         TimeDirection::Back => (speed::slower(current_speed(cx), cluster), "slowest"),

@@ -8,7 +8,6 @@ use raft_play_files::teaching::homework::permit::AttemptedCommands;
 use raft_simulator::playground::{Command, CommandError, Load};
 
 use super::travel;
-use crate::cluster::session::Playable;
 use crate::state::action::Verb;
 use crate::workspace::Workspace;
 
@@ -21,7 +20,7 @@ struct ProposalNotice {
 
 /// Gives a command to the cluster. If the task or the cluster refuses it, shows the reason and
 /// returns false.
-pub(crate) fn execute_cluster_command<W: Playable>(cx: &mut Workspace<W>, command: Command) -> bool {
+pub(crate) fn execute_cluster_command(cx: &mut Workspace, command: Command) -> bool {
     let is_permitted = check_task_permits_or_show_error(cx, slice::from_ref(&command));
     if !is_permitted {
         return false;
@@ -49,10 +48,7 @@ pub(crate) fn execute_cluster_command<W: Playable>(cx: &mut Workspace<W>, comman
 }
 
 /// Returns true if the current task permits all these commands. Otherwise shows the reason.
-pub(crate) fn check_task_permits_or_show_error<W: Playable>(
-    cx: &mut Workspace<W>,
-    commands: &[Command],
-) -> bool {
+pub(crate) fn check_task_permits_or_show_error(cx: &mut Workspace, commands: &[Command]) -> bool {
     let Some(first_command) = commands.first() else {
         return true;
     };
@@ -75,7 +71,7 @@ pub(crate) fn check_task_permits_or_show_error<W: Playable>(
 
 /// Gives the command of a key such as `c` (crash) to the selected server. `r` (restart) prefers
 /// a stopped server.
-pub(crate) fn apply_server_verb<W: Playable>(cx: &mut Workspace<W>, verb: Verb) {
+pub(crate) fn apply_server_verb(cx: &mut Workspace, verb: Verb) {
     let cluster = cx.session.cluster();
     let selected = cx.view.selected(cluster).and_then(|id| cluster.node(id));
     let target = match verb {
@@ -93,7 +89,7 @@ pub(crate) fn apply_server_verb<W: Playable>(cx: &mut Workspace<W>, verb: Verb) 
 }
 
 /// Proposes the state machine's next example command: `x=1`, then `x=2`, and so on.
-pub(crate) fn propose_next_value<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn propose_next_value(cx: &mut Workspace) {
     let value = cx.next_proposal_value();
     let command = (cx.machine_vtable().example)(value);
 
@@ -104,7 +100,7 @@ pub(crate) fn propose_next_value<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Starts or stops the simulated clients.
-pub(crate) fn toggle_workload<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn toggle_workload(cx: &mut Workspace) {
     let is_running = cx.session.cluster().settings.load.is_some();
     let load = if is_running { None } else { Some(Load::default()) };
     execute_cluster_command(cx, Command::Load(load));
@@ -113,7 +109,7 @@ pub(crate) fn toggle_workload<W: Playable>(cx: &mut Workspace<W>) {
 /// Proposes a state machine command at the server `to`. The default is the selected server if
 /// it leads, else the leader with the highest term. If the proposal is refused, shows the
 /// reason and returns false.
-pub(crate) fn propose<W: Playable>(cx: &mut Workspace<W>, to: Option<NodeId>, command: &str) -> bool {
+pub(crate) fn propose(cx: &mut Workspace, to: Option<NodeId>, command: &str) -> bool {
     let command = command.trim();
     if command.is_empty() {
         let example = (cx.machine_vtable().example)(7);
@@ -157,8 +153,8 @@ pub(crate) fn propose<W: Playable>(cx: &mut Workspace<W>, to: Option<NodeId>, co
 
 /// Returns e.g. `Sent x=1 to S2, which is in term 3`, or `None` if the proposal goes to the
 /// selected server as the user expects.
-fn format_proposal_notice<W: Playable>(
-    cx: &Workspace<W>,
+fn format_proposal_notice(
+    cx: &Workspace,
     command: &str,
     receiver: NodeId,
     is_default_receiver: bool,
@@ -191,7 +187,7 @@ fn format_proposal_notice<W: Playable>(
     })
 }
 
-fn show_proposal_error<W: Playable>(cx: &mut Workspace<W>, error: &CommandError) {
+fn show_proposal_error(cx: &mut Workspace, error: &CommandError) {
     if !matches!(error, CommandError::NoLeader) {
         return cx.show_error(cx.server_names().format_error(error));
     }

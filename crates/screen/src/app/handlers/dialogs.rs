@@ -6,13 +6,12 @@ use raft_simulator::playground::Command;
 
 use super::{commands, links};
 use crate::cluster::filter::Filter;
-use crate::cluster::session::Playable;
 use crate::state::prompt;
 use crate::state::view::Overlay;
 use crate::workspace::Workspace;
 
 /// Proposes the text of the dialog, and closes it. After an error, it stays open.
-pub(crate) fn confirm_proposal<W: Playable>(cx: &mut Workspace<W>, text: String) {
+pub(crate) fn confirm_proposal(cx: &mut Workspace, text: String) {
     let mut proposal = Command::Propose {
         to: None,
         command: text,
@@ -31,7 +30,7 @@ pub(crate) fn confirm_proposal<W: Playable>(cx: &mut Workspace<W>, text: String)
 }
 
 /// Partitions the network as drafted, and closes the dialog. After an error, it stays open.
-pub(crate) fn confirm_partition<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn confirm_partition(cx: &mut Workspace) {
     let Some(draft) = cx.view.draft() else {
         return;
     };
@@ -47,7 +46,7 @@ pub(crate) fn confirm_partition<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Filters the Story by the text in the filter prompt, if that prompt is open.
-pub(crate) fn apply_typed_filter<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn apply_typed_filter(cx: &mut Workspace) {
     if let Some(Overlay::Filter(typed_line)) = &cx.view.overlay {
         cx.session.show_only(Filter::new(typed_line.value()));
         cx.view.story_scroll = None;
@@ -55,7 +54,7 @@ pub(crate) fn apply_typed_filter<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Moves a server into the current group of the partition draft.
-pub(crate) fn move_server_into_partition_group<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
+pub(crate) fn move_server_into_partition_group(cx: &mut Workspace, id: NodeId) {
     if cx.session.cluster().node(id).is_none() {
         return cx.show_missing_server_error(id);
     }
@@ -65,14 +64,14 @@ pub(crate) fn move_server_into_partition_group<W: Playable>(cx: &mut Workspace<W
     }
 }
 
-pub(crate) fn add_partition_group<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn add_partition_group(cx: &mut Workspace) {
     if let Some(Overlay::Partition(draft)) = &mut cx.view.overlay {
         prompt::new_group(draft);
     }
 }
 
 /// Closes the prompt for a link's other end, and cuts or restores the link to the server `to`.
-pub(crate) fn confirm_link_prompt<W: Playable>(cx: &mut Workspace<W>, to: NodeId) {
+pub(crate) fn confirm_link_prompt(cx: &mut Workspace, to: NodeId) {
     let Some(Overlay::Link { from, one_way }) = cx.view.overlay else {
         return;
     };

@@ -8,7 +8,6 @@ use raft_play_files::save::Fingerprint;
 use raft_play_files::save::export::ExportKind;
 
 use super::saving;
-use crate::cluster::session::Playable;
 use crate::export::animation::Shot;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Host, View};
@@ -21,7 +20,7 @@ use crate::workspace::Workspace;
 const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 
 /// Writes the user's commands up to the shown moment to a script file.
-pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
+pub(crate) fn export_script(cx: &mut Workspace, file: &str) {
     let final_state = Fingerprint::of(cx.session.cluster());
     let recording = cx.session.run_so_far();
     let files = cx.files.as_mut();
@@ -52,8 +51,8 @@ pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
 }
 
 /// Writes a space-time diagram. Without a time range, it covers the latest part of the run.
-pub(crate) fn export_lamport_diagram<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn export_lamport_diagram(
+    cx: &mut Workspace,
     file: &str,
     time_range: Option<(VirtualTime, VirtualTime)>,
 ) {
@@ -80,8 +79,8 @@ pub(crate) fn export_lamport_diagram<W: Playable>(
 }
 
 /// Writes an animation of a time range of the run, with the current size and display settings.
-pub(crate) fn export_animation<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn export_animation(
+    cx: &mut Workspace,
     file: &str,
     (from, to): (VirtualTime, VirtualTime),
     steps: bool,
@@ -116,7 +115,7 @@ pub(crate) fn export_animation<W: Playable>(
 }
 
 /// Writes `svg`, a picture of the current screen, to a file.
-pub(crate) fn write_screenshot<W: Playable>(cx: &mut Workspace<W>, file: &str, svg: &str) {
+pub(crate) fn write_screenshot(cx: &mut Workspace, file: &str, svg: &str) {
     let is_png = Path::new(file)
         .extension()
         .is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
@@ -134,8 +133,8 @@ pub(crate) fn write_screenshot<W: Playable>(cx: &mut Workspace<W>, file: &str, s
 }
 
 /// Shows where an export was written, e.g. `The picture is in run.svg`, or why it has failed.
-pub(crate) fn report_export<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn report_export(
+    cx: &mut Workspace,
     write_result: Result<PathBuf, FileError>,
     kind: ExportKind,
     message_prefix: &str,

@@ -3,7 +3,6 @@
 use raft_play_files::lesson::CommandKind;
 
 use super::exports;
-use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::assignment::{Asked, Assignment};
 use crate::state::view::Overlay;
@@ -11,7 +10,7 @@ use crate::store::error::TaskActionError;
 use crate::workspace::Workspace;
 
 /// Grades the run so far, and shows the result in the task panel.
-pub(crate) fn grade_task<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn grade_task(cx: &mut Workspace) {
     let colon = cx.toast_state.command_prefix();
     match cx.files.grade_run(cx.session.run_so_far(), colon) {
         Ok(progress) => {
@@ -23,7 +22,7 @@ pub(crate) fn grade_task<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Returns a question of the open task. Questions are numbered from 1.
-pub(crate) fn find_question<W: Playable>(cx: &Workspace<W>, question_number: usize) -> Option<&Asked> {
+pub(crate) fn find_question(cx: &Workspace, question_number: usize) -> Option<&Asked> {
     let assignment = cx.view.assignment.as_ref()?;
     let index = question_number.checked_sub(1)?;
     assignment.questions.get(index)
@@ -31,7 +30,7 @@ pub(crate) fn find_question<W: Playable>(cx: &Workspace<W>, question_number: usi
 
 /// True if a write must ask for its value. One that the program chooses would use up a command of the
 /// task, and miss its goal.
-pub(crate) fn needs_chosen_value<W: Playable>(cx: &Workspace<W>) -> bool {
+pub(crate) fn needs_chosen_value(cx: &Workspace) -> bool {
     let names_value = cx
         .view
         .assignment
@@ -41,7 +40,7 @@ pub(crate) fn needs_chosen_value<W: Playable>(cx: &Workspace<W>) -> bool {
 }
 
 /// Writes the solution to the file that the task names, and says what it still lacks.
-pub(crate) fn export_solution<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn export_solution(cx: &mut Workspace) {
     let Some(assignment) = &cx.view.assignment else {
         return cx.show_file_error(&TaskActionError::NothingToGrade.into());
     };

@@ -7,7 +7,6 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Span};
 
 use super::commands;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::action::{Direction, LinkVerb};
 use crate::state::prompt;
@@ -29,7 +28,7 @@ fn map_span_bounds(span: Span, change: fn(Duration) -> Duration) -> Span {
 
 /// Creates the table of links, with the link from the selected server to the first other one
 /// selected. Returns `None` if there are fewer than two servers.
-pub(crate) fn new_link_table<W: Playable>(cx: &Workspace<W>) -> Option<Overlay> {
+pub(crate) fn new_link_table(cx: &Workspace) -> Option<Overlay> {
     let cluster = cx.session.cluster();
     let from = cx.view.selected(cluster)?;
     let to = cluster.nodes.iter().find(|node| node.id != from)?.id;
@@ -37,7 +36,7 @@ pub(crate) fn new_link_table<W: Playable>(cx: &Workspace<W>) -> Option<Overlay> 
 }
 
 /// Moves the selection in the table of links by one cell. It stops at the edges.
-pub(crate) fn move_link_selection<W: Playable>(cx: &mut Workspace<W>, direction: Direction) {
+pub(crate) fn move_link_selection(cx: &mut Workspace, direction: Direction) {
     let nodes = &cx.session.cluster().nodes;
     let Some(Overlay::Links(link)) = &mut cx.view.overlay else {
         return;
@@ -62,7 +61,7 @@ pub(crate) fn move_link_selection<W: Playable>(cx: &mut Workspace<W>, direction:
 }
 
 /// Selects a link at the first click, and cuts or restores it at the second.
-pub(crate) fn handle_link_click<W: Playable>(cx: &mut Workspace<W>, clicked_link: LinkChoice) {
+pub(crate) fn handle_link_click(cx: &mut Workspace, clicked_link: LinkChoice) {
     let Some(Overlay::Links(selected_link)) = &mut cx.view.overlay else {
         return;
     };
@@ -75,7 +74,7 @@ pub(crate) fn handle_link_click<W: Playable>(cx: &mut Workspace<W>, clicked_link
 }
 
 /// Cuts or restores the link that is selected in the table, or changes its latency or loss.
-pub(crate) fn change_selected_link<W: Playable>(cx: &mut Workspace<W>, verb: LinkVerb) {
+pub(crate) fn change_selected_link(cx: &mut Workspace, verb: LinkVerb) {
     let Some(Overlay::Links(LinkChoice { from, to })) = cx.view.overlay else {
         return;
     };
@@ -107,7 +106,7 @@ pub(crate) fn change_selected_link<W: Playable>(cx: &mut Workspace<W>, verb: Lin
 }
 
 /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
-pub(crate) fn toggle_link<W: Playable>(cx: &mut Workspace<W>, from: NodeId, to: NodeId, is_one_way: bool) {
+pub(crate) fn toggle_link(cx: &mut Workspace, from: NodeId, to: NodeId, is_one_way: bool) {
     match prompt::toggle_link_command(cx.session.cluster(), cx.server_names(), from, to, is_one_way) {
         Ok(command) => {
             commands::execute_cluster_command(cx, command);
@@ -117,7 +116,7 @@ pub(crate) fn toggle_link<W: Playable>(cx: &mut Workspace<W>, from: NodeId, to: 
 }
 
 /// Moves the selected slider by one position.
-pub(crate) fn move_slider<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(crate) fn move_slider(cx: &mut Workspace, direction: TimeDirection) {
     let Some(Overlay::Sliders(slider)) = cx.view.overlay else {
         return;
     };
@@ -127,11 +126,7 @@ pub(crate) fn move_slider<W: Playable>(cx: &mut Workspace<W>, direction: TimeDir
 }
 
 /// Selects a slider, and sets its value if the click was on a position.
-pub(crate) fn handle_slider_click<W: Playable>(
-    cx: &mut Workspace<W>,
-    slider: Slider,
-    clicked_value: Option<u64>,
-) {
+pub(crate) fn handle_slider_click(cx: &mut Workspace, slider: Slider, clicked_value: Option<u64>) {
     cx.view.overlay = Some(Overlay::Sliders(slider));
 
     let settings = &cx.session.cluster().settings;

@@ -3,14 +3,13 @@
 use raft_consensus::types::LogIndex;
 
 use super::panes;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::action::{Direction, Reach};
 use crate::state::view::Overlay;
 use crate::workspace::Workspace;
 
 /// Returns `None` if the selected server's log has no entries.
-pub(crate) fn last_index_of_selected_server<W: Playable>(cx: &Workspace<W>) -> Option<LogIndex> {
+pub(crate) fn last_index_of_selected_server(cx: &Workspace) -> Option<LogIndex> {
     let cluster = cx.session.cluster();
     let selected = cx.view.selected(cluster)?;
     let log = &cluster.node(selected)?.log;
@@ -21,7 +20,7 @@ pub(crate) fn last_index_of_selected_server<W: Playable>(cx: &Workspace<W>) -> O
 
 /// Moves the cursor along the logs, or to another server. A cursor of `None` is on the server
 /// itself, to the left of the first entry.
-pub(crate) fn move_log_cursor<W: Playable>(cx: &mut Workspace<W>, movement: Reach) {
+pub(crate) fn move_log_cursor(cx: &mut Workspace, movement: Reach) {
     let Some(Overlay::Point(cursor)) = cx.view.overlay else {
         return;
     };

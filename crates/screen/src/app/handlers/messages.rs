@@ -4,7 +4,6 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Choice, Command, Switch};
 
 use super::commands;
-use crate::cluster::session::Playable;
 use crate::state::action::MessageVerb;
 use crate::state::message_list::MessageList;
 use crate::state::view::Overlay;
@@ -12,7 +11,7 @@ use crate::workspace::Workspace;
 
 /// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
 /// can be another event, such as a timer, which only `Deliver` executes.
-pub(crate) fn apply_message_verb<W: Playable>(cx: &mut Workspace<W>, verb: MessageVerb) {
+pub(crate) fn apply_message_verb(cx: &mut Workspace, verb: MessageVerb) {
     let cluster = cx.session.cluster();
     let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
         return;
@@ -37,7 +36,7 @@ pub(crate) fn apply_message_verb<W: Playable>(cx: &mut Workspace<W>, verb: Messa
 }
 
 /// Limits the list to one server. If it is limited to that server already, removes the limit.
-pub(crate) fn toggle_message_server_filter<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
+pub(crate) fn toggle_message_server_filter(cx: &mut Workspace, id: NodeId) {
     if cx.session.cluster().node(id).is_none() {
         return cx.show_missing_server_error(id);
     }
@@ -48,14 +47,14 @@ pub(crate) fn toggle_message_server_filter<W: Playable>(cx: &mut Workspace<W>, i
 }
 
 /// Hides or shows routine messages, such as heartbeats.
-pub(crate) fn toggle_routine_messages<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn toggle_routine_messages(cx: &mut Workspace) {
     if let Some(Overlay::Messages(list)) = &mut cx.view.overlay {
         list.fold();
     }
 }
 
 /// Selects a row at the first click, and executes its event at the second.
-pub(crate) fn handle_message_click<W: Playable>(cx: &mut Workspace<W>, row: usize) {
+pub(crate) fn handle_message_click(cx: &mut Workspace, row: usize) {
     let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
         return;
     };
@@ -67,7 +66,7 @@ pub(crate) fn handle_message_click<W: Playable>(cx: &mut Workspace<W>, row: usiz
 }
 
 /// Switches manual mode on or off. Manual mode opens the list of events.
-pub(crate) fn toggle_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn toggle_manual_mode(cx: &mut Workspace) {
     let was_manual = cx.session.is_manual();
     let is_accepted = commands::execute_cluster_command(cx, Command::Manual(Switch::from(!was_manual)));
     if !is_accepted {

@@ -2,7 +2,6 @@
 
 use raft_consensus::types::NodeId;
 
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::explanation::AskedIn;
 use crate::state::overlay::Mode;
@@ -10,7 +9,7 @@ use crate::state::view::{Overlay, Pane, Selection, Tab};
 use crate::workspace::Workspace;
 
 /// Selects a server, or shows an error if it doesn't exist.
-pub(crate) fn select_server<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
+pub(crate) fn select_server(cx: &mut Workspace, id: NodeId) {
     if cx.session.cluster().node(id).is_some() {
         cx.view.selection = Selection::Node(id);
     } else {
@@ -20,7 +19,7 @@ pub(crate) fn select_server<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
 
 /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
 /// at both ends.
-pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(crate) fn select_adjacent_server(cx: &mut Workspace, direction: TimeDirection) {
     let groups = cx.current_frame().visible_or_drafted_partition_groups();
     let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
     let selected = cx.view.selected(cx.session.cluster());
@@ -36,14 +35,14 @@ pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, directi
 }
 
 /// Makes the selection follow the leader, starting with the one that has the highest term.
-pub(crate) fn follow_leader<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn follow_leader(cx: &mut Workspace) {
     cx.view.selection = Selection::Leader;
     cx.view.last_leader = None;
 }
 
 /// Selects the leader with the highest term. If a leader is selected already, selects the next
 /// one, because stale leaders can exist beside it.
-pub(crate) fn select_next_leader<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn select_next_leader(cx: &mut Workspace) {
     let cluster = cx.session.cluster();
     let leaders = cluster.leaders();
     if leaders.is_empty() {
@@ -58,7 +57,7 @@ pub(crate) fn select_next_leader<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Handles `Esc`. Does the first of these that applies: closes the overlay, clears the story
 /// filter, ends the zoom, hides the notes, resets the selection, the tab and the scrolling.
-pub(crate) fn handle_escape<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn handle_escape(cx: &mut Workspace) {
     if cx.view.overlay.is_some() {
         return close_overlay(cx);
     }
@@ -84,7 +83,7 @@ pub(crate) fn handle_escape<W: Playable>(cx: &mut Workspace<W>) {
     cx.view.disk_scroll = None;
 }
 
-pub(crate) fn cycle_zoom<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn cycle_zoom(cx: &mut Workspace) {
     cx.view.zoom = match cx.view.zoom {
         None => Some(Pane::Cluster),
         Some(Pane::Cluster) => Some(Pane::Story),
@@ -96,7 +95,7 @@ pub(crate) fn cycle_zoom<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Closes the overlay. Closing the filter prompt also clears the filter, and closing an
 /// explanation returns to the view in which the user asked for it.
-pub(crate) fn close_overlay<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn close_overlay(cx: &mut Workspace) {
     match cx.view.overlay.take() {
         Some(Overlay::Filter(_)) => cx.session.show_only(None),
         Some(Overlay::Because(explanation)) => {
@@ -110,7 +109,7 @@ pub(crate) fn close_overlay<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Tells the user that a key has no function, and which key helps.
-pub(crate) fn explain_unbound_key<W: Playable>(cx: &mut Workspace<W>, key: &str) {
+pub(crate) fn explain_unbound_key(cx: &mut Workspace, key: &str) {
     if cx.view.mode() == Mode::Course {
         cx.show_notice(format!("{key} has no function here. ? gives a hint."));
     } else if cx.view.overlay.is_some() {

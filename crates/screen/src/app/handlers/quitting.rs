@@ -4,14 +4,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::saving::{self, SaveOutcome};
-use crate::cluster::session::Playable;
 use crate::state::action::Exit;
 use crate::workspace::Workspace;
 use crate::workspace::autosave::LeaveReason;
 use crate::workspace::pending::AppRequest;
 
 /// Saves the cluster as `last` and returns the path of the save.
-pub(crate) fn save_last<W: Playable>(cx: &mut Workspace<W>) -> Result<PathBuf, String> {
+pub(crate) fn save_last(cx: &mut Workspace) -> Result<PathBuf, String> {
     cx.autosave.saver.wait_for_pending_save();
     cx.session.sync_files();
 
@@ -20,7 +19,7 @@ pub(crate) fn save_last<W: Playable>(cx: &mut Workspace<W>) -> Result<PathBuf, S
 }
 
 /// Asks the host to exit, unless the user must first be warned that work would be lost.
-pub(crate) fn save_and_quit_or_warn<W: Playable>(cx: &mut Workspace<W>, exit: Exit) {
+pub(crate) fn save_and_quit_or_warn(cx: &mut Workspace, exit: Exit) {
     let save_outcome = saving::wait_for_background_save(cx, Duration::MAX);
 
     let is_requested_by_user = matches!(exit, Exit::Quit | Exit::Interrupt);
@@ -40,7 +39,7 @@ pub(crate) fn save_and_quit_or_warn<W: Playable>(cx: &mut Workspace<W>, exit: Ex
 }
 
 /// Asks the host to suspend the program. It may never resume, so the work is saved first.
-pub(crate) fn save_and_suspend<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn save_and_suspend(cx: &mut Workspace) {
     if has_autosave_history(cx) && cx.has_work() {
         let save_result = cx.flush_autosave();
         if let Err(reason) = save_result {
@@ -52,6 +51,6 @@ pub(crate) fn save_and_suspend<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// True if the host keeps a history of automatic saves, and this cluster can be saved in it.
-pub(crate) fn has_autosave_history<W: Playable>(cx: &Workspace<W>) -> bool {
+pub(crate) fn has_autosave_history(cx: &Workspace) -> bool {
     cx.autosave.saver.slots.is_some() && cx.files.can_save_last()
 }

@@ -4,12 +4,11 @@ use raft_consensus::types::NodeId;
 use raft_play_files::teaching::possible;
 use raft_play_files::teaching::possible::{Question, State, Verdict};
 
-use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 use crate::workspace::toast::CanThisHappenVerdict;
 
 /// Shows a warning if Raft can't reach the state that was opened.
-pub(crate) fn warn_if_start_is_unreachable<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn warn_if_start_is_unreachable(cx: &mut Workspace) {
     if !cx.session.has_impossible_start() {
         return;
     }
@@ -20,13 +19,13 @@ pub(crate) fn warn_if_start_is_unreachable<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Returns `state` with the labels of the current run, such as its server names.
-pub(crate) fn apply_current_labels<W: Playable>(cx: &Workspace<W>, state: State) -> State {
+pub(crate) fn apply_current_labels(cx: &Workspace, state: State) -> State {
     let labels = cx.session.story().labels().cloned().unwrap_or_default();
     state.with_labels(labels)
 }
 
 /// Runs a short search, and tells the user whether Raft can reach the typed logs.
-pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, state: &State) {
+pub(crate) fn check_and_show_reachability(cx: &mut Workspace, state: &State) {
     // The answer must use the names on the screen, which are not always the typed ones.
     let unnamed_state = state.clone().without_custom_names();
     let mut may_search_longer = || false;
@@ -63,7 +62,7 @@ pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, st
 }
 
 /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
-fn format_state_remarks<W: Playable>(cx: &Workspace<W>, state: &State) -> String {
+fn format_state_remarks(cx: &Workspace, state: &State) -> String {
     let mut remarks = state.list_parser_remarks();
     if let Some(legend) = state.describe_fill_ins_for_unknown_logs() {
         remarks.push(legend);
@@ -86,7 +85,7 @@ fn format_state_remarks<W: Playable>(cx: &Workspace<W>, state: &State) -> String
 }
 
 /// Shows an error that Raft can't reach the current state. It stays until the user acts.
-fn show_unreachable_verdict<W: Playable>(cx: &mut Workspace<W>, reason: &str) {
+fn show_unreachable_verdict(cx: &mut Workspace, reason: &str) {
     const HEADLINE: &str = "Raft can't reach this state.";
     cx.show_lasting_error(format!("{HEADLINE} {reason}"));
     store_verdict(cx, HEADLINE, reason);
@@ -94,7 +93,7 @@ fn show_unreachable_verdict<W: Playable>(cx: &mut Workspace<W>, reason: &str) {
 
 /// Stores the current toast's headline and reason separately, for the web page. Must be called
 /// after the toast is shown, because a new toast clears the verdict.
-pub(crate) fn store_verdict<W: Playable>(cx: &mut Workspace<W>, headline: &str, reason: &str) {
+pub(crate) fn store_verdict(cx: &mut Workspace, headline: &str, reason: &str) {
     let toast = cx.view.toast.as_ref();
     cx.toast_state.verdict = toast.map(|toast| CanThisHappenVerdict {
         headline: headline.to_owned(),

@@ -3,20 +3,19 @@
 use raft_play_files::teaching::homework::permit::AttemptedCommands;
 use raft_simulator::playground::Command;
 
-use crate::cluster::session::Playable;
 use crate::input::palette::{self, CommandPlace, CommandScope};
 use crate::state::action::Action;
 use crate::workspace::Workspace;
 
 /// Returns `problem`, the error for the line `typed`, with advice on what to type instead.
-pub(crate) fn explain_refused_line<W: Playable>(cx: &Workspace<W>, typed: &str, problem: &str) -> String {
+pub(crate) fn explain_refused_line(cx: &Workspace, typed: &str, problem: &str) -> String {
     explain_refused_line_in_scope(cx, cx.command_scope(), typed, problem, |_| true)
 }
 
 /// Like [`explain_refused_line`], for a host with its own `scope`. `host_supports` is false for an
 /// action that the host can't execute, as the prompt can't change the theme.
-pub(crate) fn explain_refused_line_in_scope<W: Playable>(
-    cx: &Workspace<W>,
+pub(crate) fn explain_refused_line_in_scope(
+    cx: &Workspace,
     scope: CommandScope<'_>,
     typed: &str,
     problem: &str,

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
-use crate::cluster::session::Playable;
 use crate::state::view::{OpenRow, Overlay, SaveDialog};
 use crate::store::autosaver::SAVE_POLL_INTERVAL;
 use crate::store::error::FileError;
@@ -31,13 +30,13 @@ pub(crate) enum SaveOutcome {
 
 /// True if the cluster was last saved or opened under `name`, and neither another window nor an
 /// editor has changed that file since.
-pub(crate) fn is_unmodified_named_save<W: Playable>(cx: &Workspace<W>, name: &str) -> bool {
+pub(crate) fn is_unmodified_named_save(cx: &Workspace, name: &str) -> bool {
     let stored_save = cx.files.find_user_save(name);
     stored_save.is_some() && stored_save == cx.autosave.user_named_save
 }
 
 /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
-pub(crate) fn save_cluster_as<W: Playable>(cx: &mut Workspace<W>, name: &str, overwrite: Overwrite) {
+pub(crate) fn save_cluster_as(cx: &mut Workspace, name: &str, overwrite: Overwrite) {
     // Only one save is written at a time.
     wait_for_background_save(cx, Duration::MAX);
 
@@ -57,7 +56,7 @@ pub(crate) fn save_cluster_as<W: Playable>(cx: &mut Workspace<W>, name: &str, ov
 }
 
 /// Saves the cluster without a background thread, and reports the result.
-fn save_on_current_thread<W: Playable>(cx: &mut Workspace<W>, name: &str, overwrite: Overwrite) {
+fn save_on_current_thread(cx: &mut Workspace, name: &str, overwrite: Overwrite) {
     let pose = cx.prepare_save();
     let files = cx.files.as_mut();
     let save_result = files.write_named_save(cx.session.world_mut(), pose, name, overwrite);
@@ -68,7 +67,7 @@ fn save_on_current_thread<W: Playable>(cx: &mut Workspace<W>, name: &str, overwr
     report_save(cx, name, Some(cx.session.user_action_count()), save_result);
 }
 
-pub(crate) fn close_save_dialog<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn close_save_dialog(cx: &mut Workspace) {
     if matches!(cx.view.overlay, Some(Overlay::Save(_))) {
         cx.view.overlay = None;
     }
@@ -76,7 +75,7 @@ pub(crate) fn close_save_dialog<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Starts to write a save on another thread. Returns false if the host or the cluster does not
 /// support that.
-fn start_background_save<W: Playable>(cx: &mut Workspace<W>, name: &str, overwrite: Overwrite) -> bool {
+fn start_background_save(cx: &mut Workspace, name: &str, overwrite: Overwrite) -> bool {
     let Some(slots) = cx.autosave.saver.slots.clone() else {
         return false;
     };
@@ -105,10 +104,7 @@ fn start_background_save<W: Playable>(cx: &mut Workspace<W>, name: &str, overwri
 /// Waits up to `timeout` for the background save, and reports its result to the user.
 ///
 /// Returns `None` if there is no background save, or if it has not ended in time.
-pub(crate) fn wait_for_background_save<W: Playable>(
-    cx: &mut Workspace<W>,
-    timeout: Duration,
-) -> Option<SaveOutcome> {
+pub(crate) fn wait_for_background_save(cx: &mut Workspace, timeout: Duration) -> Option<SaveOutcome> {
     let receiver = &cx.background_save.as_ref()?.result;
 
     // Poll until the result arrives, or until the timeout has passed on the host's clock.
@@ -141,8 +137,8 @@ pub(crate) fn wait_for_background_save<W: Playable>(
 /// Markdown lecture, and for a cluster that has been replaced since.
 ///
 /// This closes no dialog: when a slow save ends, an open dialog belongs to the next save.
-pub(crate) fn report_save<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn report_save(
+    cx: &mut Workspace,
     name: &str,
     saved_work: Option<u64>,
     save_result: Result<WrittenOutput, FileError>,
@@ -167,7 +163,7 @@ pub(crate) fn report_save<W: Playable>(
 }
 
 /// Says where the replaced files are kept, before the current notice. A narrow screen cuts off the end.
-pub(crate) fn mention_kept_copies<W: Playable>(cx: &mut Workspace<W>, kept_copies: &[KeptCopy]) {
+pub(crate) fn mention_kept_copies(cx: &mut Workspace, kept_copies: &[KeptCopy]) {
     if kept_copies.is_empty() {
         return;
     }
@@ -179,7 +175,7 @@ pub(crate) fn mention_kept_copies<W: Playable>(cx: &mut Workspace<W>, kept_copie
 }
 
 /// Opens the save dialog to ask whether the save may replace the file at `path`.
-fn ask_to_overwrite<W: Playable>(cx: &mut Workspace<W>, name: &str, path: &Path) {
+fn ask_to_overwrite(cx: &mut Workspace, name: &str, path: &Path) {
     cx.view.overlay = Some(Overlay::Save(SaveDialog {
         name: name.to_owned().into(),
         overwrite: Some(path.display().to_string()),
@@ -189,7 +185,7 @@ fn ask_to_overwrite<W: Playable>(cx: &mut Workspace<W>, name: &str, path: &Path)
 
 /// Lists the saves in display order: the user's named saves, recent automatic saves, the
 /// included scenes, and older automatic saves.
-pub(crate) fn list_saves<W: Playable>(cx: &Workspace<W>) -> Vec<OpenRow> {
+pub(crate) fn list_saves(cx: &Workspace) -> Vec<OpenRow> {
     let mut file_rows = cx.files.list_saves();
     let mut autosaves = match &cx.autosave.saver.slots {
         Some(slots) => slots.list_autosaves_as_open_dialog_rows(),

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::VirtualTime;
 
-use crate::cluster::session::{Playable, Undone};
+use crate::cluster::session::Undone;
 use crate::cluster::story::TimeDirection;
 use crate::describe::why::subject;
 use crate::state::frame::FrameInput;
@@ -87,7 +87,7 @@ fn find_adjacent_row(
 
 /// Pauses and updates the view after a jump in time. `has_arrived` is the session's result of
 /// the jump. If the jump failed or the user stopped it, shows that and returns false.
-pub(crate) fn pause_and_report_jump<W: Playable>(cx: &mut Workspace<W>, has_arrived: bool) -> bool {
+pub(crate) fn pause_and_report_jump(cx: &mut Workspace, has_arrived: bool) -> bool {
     cx.view.pace = Pace::Paused;
     cx.view.story_scroll = None;
     cx.view.violation = cx.session.violation();
@@ -109,7 +109,7 @@ pub(crate) fn pause_and_report_jump<W: Playable>(cx: &mut Workspace<W>, has_arri
 }
 
 /// Goes back to the previous line that the filter shows, or else to the beginning of the run.
-pub(crate) fn go_to_previous_line<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn go_to_previous_line(cx: &mut Workspace) {
     let Some(current_line) = cx.session.here() else {
         return cx.show_notice("This is the beginning");
     };
@@ -123,7 +123,7 @@ pub(crate) fn go_to_previous_line<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Goes to the previous or the next row of the Story. In an unfolded row, steps through its
 /// events first. Returns false if there is no row to go to, and the caller must step by an event.
-pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) -> bool {
+pub(crate) fn go_to_adjacent_row(cx: &mut Workspace, direction: TimeDirection) -> bool {
     let scene = cx.current_frame();
     let target = if scene.steps_by_rows() {
         find_story_cursor_target(&scene, direction)
@@ -148,7 +148,7 @@ pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, direction: 
 }
 
 /// Returns the next line that the filter shows, or `None` if it has not happened yet.
-pub(crate) fn find_next_visible_story_line<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
+pub(crate) fn find_next_visible_story_line(cx: &Workspace) -> Option<usize> {
     let history_position = cx.session.history_position();
     let is_at_present = history_position.past.is_none() && history_position.cursor.is_none();
     if is_at_present {
@@ -161,7 +161,7 @@ pub(crate) fn find_next_visible_story_line<W: Playable>(cx: &Workspace<W>) -> Op
 
 /// Goes to the previous or the next mark on the timeline. Without such a mark, goes to the
 /// beginning or the end of the run.
-pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(crate) fn go_to_adjacent_mark(cx: &mut Workspace, direction: TimeDirection) {
     let is_at_beginning = cx.session.here().is_none();
     let is_in_past = cx.session.history_position().past.is_some();
 
@@ -182,7 +182,7 @@ pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, direction:
 }
 
 /// Returns the nearest line in this direction that has a mark and that the filter shows.
-fn find_adjacent_marked_line<W: Playable>(cx: &Workspace<W>, direction: TimeDirection) -> Option<usize> {
+fn find_adjacent_marked_line(cx: &Workspace, direction: TimeDirection) -> Option<usize> {
     let story = cx.session.story();
     let current_line = cx.session.here();
     let has_visible_mark = |line: &usize| story[*line].mark.is_some() && story.is_shown(*line);
@@ -196,13 +196,13 @@ fn find_adjacent_marked_line<W: Playable>(cx: &Workspace<W>, direction: TimeDire
     }
 }
 
-pub(crate) fn go_to_beginning<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn go_to_beginning(cx: &mut Workspace) {
     let has_arrived = cx.session.go_home();
     pause_and_report_jump(cx, has_arrived);
 }
 
 /// Goes to the end of the known run. For a real cluster, the screen then follows it again.
-pub(crate) fn go_to_end<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn go_to_end(cx: &mut Workspace) {
     let has_arrived = cx.session.go_to_end();
     pause_and_report_jump(cx, has_arrived);
 
@@ -212,7 +212,7 @@ pub(crate) fn go_to_end<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Goes to a time. If the run ends earlier, goes to its end and tells the user.
-pub(crate) fn go_to_time<W: Playable>(cx: &mut Workspace<W>, time: VirtualTime) {
+pub(crate) fn go_to_time(cx: &mut Workspace, time: VirtualTime) {
     if cx.view.overlay.as_ref().is_some_and(Overlay::explains) {
         cx.view.overlay = None;
     }
@@ -226,7 +226,7 @@ pub(crate) fn go_to_time<W: Playable>(cx: &mut Workspace<W>, time: VirtualTime) 
 }
 
 /// Shows e.g. `The run ends at 2.500 s`, and how to continue unless the run is a recording.
-fn announce_end_of_run<W: Playable>(cx: &mut Workspace<W>) {
+fn announce_end_of_run(cx: &mut Workspace) {
     let now = cx.session.cluster().now;
     let notice = format!("The run ends at {now} s");
 
@@ -243,7 +243,7 @@ fn announce_end_of_run<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Goes back to the moment before the user's last command.
-pub(crate) fn undo_command<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn undo_command(cx: &mut Workspace) {
     match cx.session.undo() {
         Undone::Nothing => cx.show_notice("There is nothing to undo"),
         Undone::Lost => {
@@ -261,7 +261,7 @@ pub(crate) fn undo_command<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Returns to the moment that the last undo has left.
-pub(crate) fn redo_command<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn redo_command(cx: &mut Workspace) {
     let Some(has_arrived) = cx.session.redo() else {
         return cx.show_notice("There is nothing to redo");
     };
@@ -273,7 +273,7 @@ pub(crate) fn redo_command<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Goes to the end of the branch with this name.
-pub(crate) fn switch_to_branch<W: Playable>(cx: &mut Workspace<W>, name: &str) {
+pub(crate) fn switch_to_branch(cx: &mut Workspace, name: &str) {
     let Some(has_arrived) = cx.session.switch(name) else {
         return report_unknown_branch(cx, name);
     };
@@ -285,7 +285,7 @@ pub(crate) fn switch_to_branch<W: Playable>(cx: &mut Workspace<W>, name: &str) {
 }
 
 /// Shows the branch with this name next to the current one, both at `time`.
-pub(crate) fn compare_with_branch<W: Playable>(cx: &mut Workspace<W>, name: &str, time: VirtualTime) {
+pub(crate) fn compare_with_branch(cx: &mut Workspace, name: &str, time: VirtualTime) {
     if cx.session.history_position().branches.is_empty() {
         return cx.show_error("There is only one branch. Go back and do something else to begin another one");
     }
@@ -313,13 +313,13 @@ pub(crate) fn compare_with_branch<W: Playable>(cx: &mut Workspace<W>, name: &str
     }
 }
 
-fn report_unknown_branch<W: Playable>(cx: &mut Workspace<W>, name: &str) {
+fn report_unknown_branch(cx: &mut Workspace, name: &str) {
     let branches = cx.toast_state.format_command("branches");
     cx.show_error(format!("There is no branch `{name}`. {branches} lists them"));
 }
 
 /// Moves the comparison to the next or the previous line of either branch.
-pub(crate) fn step_comparison<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(crate) fn step_comparison(cx: &mut Workspace, direction: TimeDirection) {
     let Some(Overlay::Compare(comparison)) = &cx.view.overlay else {
         return;
     };
@@ -338,7 +338,7 @@ pub(crate) fn step_comparison<W: Playable>(cx: &mut Workspace<W>, direction: Tim
 }
 
 /// Closes the comparison, and switches to its other branch at the compared time.
-pub(crate) fn switch_to_compared_branch<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn switch_to_compared_branch(cx: &mut Workspace) {
     let Some(Overlay::Compare(comparison)) = cx.view.overlay.take() else {
         return;
     };
@@ -354,14 +354,14 @@ pub(crate) fn switch_to_compared_branch<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Bookmarks the current moment under this name.
-pub(crate) fn add_bookmark<W: Playable>(cx: &mut Workspace<W>, name: &str) {
+pub(crate) fn add_bookmark(cx: &mut Workspace, name: &str) {
     let now = cx.session.cluster().now;
     cx.session.bookmark(name);
     let go = cx.toast_state.format_command(&format!("go {name}"));
     cx.show_notice(format!("Bookmark {name} is at {now} s. {go} returns to it"));
 }
 
-pub(crate) fn go_to_bookmark<W: Playable>(cx: &mut Workspace<W>, name: &str) {
+pub(crate) fn go_to_bookmark(cx: &mut Workspace, name: &str) {
     let Some(has_arrived) = cx.session.go_to_bookmark(name) else {
         let bookmark = cx.toast_state.format_command("bookmark NAME");
         return cx.show_error(format!(
@@ -372,7 +372,7 @@ pub(crate) fn go_to_bookmark<W: Playable>(cx: &mut Workspace<W>, name: &str) {
 }
 
 /// Tells the user if the last command has started a branch.
-pub(crate) fn announce_new_branch<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn announce_new_branch(cx: &mut Workspace) {
     let Some(old_branch) = cx.session.take_left() else {
         return;
     };

@@ -2,7 +2,6 @@
 
 use super::Navigator;
 use crate::app::handlers::homework;
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::workspace::Workspace;
 
@@ -17,12 +16,7 @@ pub(super) struct ReplacedAnswer {
 
 impl Navigator {
     /// Stores the user's answer to a question, and remembers the previous answer for undo.
-    pub(crate) fn answer_question<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        question_number: usize,
-        answer: &str,
-    ) {
+    pub(crate) fn answer_question(&mut self, cx: &mut Workspace, question_number: usize, answer: &str) {
         let previous_answer = current_answer(cx, question_number);
         match cx.files.store_answer(question_number, answer) {
             Ok(confirmation) => {
@@ -39,7 +33,7 @@ impl Navigator {
     }
 
     /// True if the user has answered a question after the last command.
-    pub(super) fn can_undo_answer<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn can_undo_answer(&self, cx: &Workspace) -> bool {
         let Some(replaced) = self.replaced_answers.last() else {
             return false;
         };
@@ -47,7 +41,7 @@ impl Navigator {
     }
 
     /// Restores the answer that the user has replaced most recently.
-    pub(super) fn undo_answer<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn undo_answer(&mut self, cx: &mut Workspace) {
         let Some(replaced) = self.replaced_answers.pop() else {
             return;
         };
@@ -64,11 +58,7 @@ impl Navigator {
     }
 
     /// Restarts the task in the variant that belongs to this student. Answers are kept.
-    pub(crate) fn restart_task_for_student<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        student_name: String,
-    ) {
+    pub(crate) fn restart_task_for_student(&mut self, cx: &mut Workspace, student_name: String) {
         let open_result = self.open(cx, Opening::Student(student_name));
         if let Err(message) = open_result {
             return cx.show_error(message);
@@ -89,7 +79,7 @@ impl Navigator {
 }
 
 /// Returns the user's answer to a question, or an empty string if it is unanswered.
-fn current_answer<W: Playable>(cx: &Workspace<W>, question_number: usize) -> String {
+fn current_answer(cx: &Workspace, question_number: usize) -> String {
     match homework::find_question(cx, question_number) {
         Some(question) => question.answer.clone(),
         None => String::new(),

@@ -6,7 +6,6 @@ use super::{Navigator, excursion};
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseAppRequest, restore_default_rules_and_timers};
 use crate::app::handlers::panes;
-use crate::cluster::session::Playable;
 use crate::describe::word::CourseWord;
 use crate::state::course::Learn;
 use crate::state::opening::Opening;
@@ -18,7 +17,7 @@ const SERVERS_AFTER_COURSE: u64 = 3;
 
 impl Navigator {
     /// Opens the course, a quiz or a drill, or passes the action to the one that is open.
-    pub(crate) fn handle_learn_action<W: Playable>(&mut self, cx: &mut Workspace<W>, action: Learn) {
+    pub(crate) fn handle_learn_action(&mut self, cx: &mut Workspace, action: Learn) {
         match action {
             Learn::Drill => {
                 let seed = cx.session.cluster().seed;
@@ -30,7 +29,7 @@ impl Navigator {
     }
 
     /// Passes an action to the open course, quiz or story, and executes the resulting request.
-    fn forward_to_course<W: Playable>(&mut self, cx: &mut Workspace<W>, action: Learn) {
+    fn forward_to_course(&mut self, cx: &mut Workspace, action: Learn) {
         let (UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course)) =
             &mut self.activity
         else {
@@ -49,7 +48,7 @@ impl Navigator {
     /// Leaves the course, a quiz or a story, and continues with its cluster in the playground.
     ///
     /// A story that has interrupted a lecture returns to that lecture instead.
-    fn leave_course_quiz_or_story<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn leave_course_quiz_or_story(&mut self, cx: &mut Workspace) {
         cx.session.forget_goal();
 
         if self.activity.ongoing_lecture().is_some() {
@@ -91,7 +90,7 @@ impl Navigator {
 
 /// True if the cluster has learners that the course shows as followers. The level without
 /// majorities does so, because it has not introduced voters yet.
-fn shows_learners_as_followers<W: Playable>(cx: &Workspace<W>) -> bool {
+fn shows_learners_as_followers(cx: &Workspace) -> bool {
     let nodes = &cx.session.cluster().nodes;
     let has_learners = nodes
         .iter()

@@ -5,7 +5,6 @@ use raft_play_files::save::SavedRun;
 
 use super::{Navigator, SuspendedScreen};
 use crate::activity::UserActivity;
-use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 
 /// The screen as it was before the run of an answer became one of its branches.
@@ -28,7 +27,7 @@ enum ExcursionOrigin<'a> {
 
 impl AnswerOrigin {
     /// Captures the screen, or returns `None` if its cluster can't be saved.
-    pub(super) fn capture<W: Playable>(navigator: &Navigator, cx: &mut Workspace<W>) -> Option<Self> {
+    pub(super) fn capture(navigator: &Navigator, cx: &mut Workspace) -> Option<Self> {
         let run = cx.capture_run_for_save()?;
         Some(Self {
             screen: navigator.capture_screen(cx, run),
@@ -38,7 +37,7 @@ impl AnswerOrigin {
     }
 
     /// True if the user has only watched the answer.
-    pub(super) fn is_answer_untouched<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn is_answer_untouched(&self, cx: &Workspace) -> bool {
         cx.session.user_action_count() == self.user_action_count
     }
 
@@ -65,7 +64,7 @@ pub(crate) fn describe_excursion_origin(navigator: &Navigator) -> Option<String>
 }
 
 /// True during an excursion in which the user has changed nothing. Undo then ends it.
-pub(super) fn is_excursion_untouched<W: Playable>(navigator: &Navigator, cx: &Workspace<W>) -> bool {
+pub(super) fn is_excursion_untouched(navigator: &Navigator, cx: &Workspace) -> bool {
     match find_excursion_origin(navigator) {
         Some(ExcursionOrigin::Question(origin)) => origin.is_answer_untouched(cx),
         // Among several clusters during a lecture, undo goes back one at a time.
@@ -78,7 +77,7 @@ pub(super) fn is_excursion_untouched<W: Playable>(navigator: &Navigator, cx: &Wo
 }
 
 /// Returns to the place at which the current excursion has begun.
-pub(crate) fn end_excursion<W: Playable>(navigator: &mut Navigator, cx: &mut Workspace<W>) {
+pub(crate) fn end_excursion(navigator: &mut Navigator, cx: &mut Workspace) {
     match find_excursion_origin(navigator) {
         Some(ExcursionOrigin::Question(_)) => return_from_answer(navigator, cx),
         Some(ExcursionOrigin::PreviousScreen(_)) => navigator.return_to_previous_screen(cx),
@@ -88,7 +87,7 @@ pub(crate) fn end_excursion<W: Playable>(navigator: &mut Navigator, cx: &mut Wor
 }
 
 /// Returns to the slide at which a lecture was interrupted. That ends all excursions from it.
-pub(crate) fn resume_interrupted_lecture<W: Playable>(navigator: &mut Navigator, cx: &mut Workspace<W>) {
+pub(crate) fn resume_interrupted_lecture(navigator: &mut Navigator, cx: &mut Workspace) {
     // The lecture replaces the user's cluster, so that cluster must be saved first.
     if let Err(error) = cx.save_before_opening() {
         return cx.show_error(error);
@@ -131,7 +130,7 @@ fn find_excursion_origin(navigator: &Navigator) -> Option<ExcursionOrigin<'_>> {
 }
 
 /// Opens the run from before the question again, which lacks the branch of the answer.
-fn return_from_answer<W: Playable>(navigator: &mut Navigator, cx: &mut Workspace<W>) {
+fn return_from_answer(navigator: &mut Navigator, cx: &mut Workspace) {
     let Some(mut origin) = navigator.answer_origin.take() else {
         return;
     };

@@ -8,16 +8,12 @@ use raft_play_syntax::shell::quote_for_shell;
 use super::Navigator;
 use crate::activity::UserActivity;
 use crate::app::handlers::quitting;
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::workspace::Workspace;
 
 impl Navigator {
     /// Saves the work before the program exits, and returns the text to print then.
-    pub(crate) fn save_and_format_farewell<W: Playable>(
-        &self,
-        cx: &mut Workspace<W>,
-    ) -> Result<String, String> {
+    pub(crate) fn save_and_format_farewell(&self, cx: &mut Workspace) -> Result<String, String> {
         cx.session.sync_files();
         let mut lines = cx.session.drain_complaints();
         let farewell = self.save_before_exit(cx)?;
@@ -37,7 +33,7 @@ impl Navigator {
     }
 
     /// Saves the cluster if it is worth saving. Returns the message that says how to continue.
-    fn save_before_exit<W: Playable>(&self, cx: &mut Workspace<W>) -> Result<String, String> {
+    fn save_before_exit(&self, cx: &mut Workspace) -> Result<String, String> {
         let has_work = cx.has_work();
 
         // The cluster of a lecture or the course is not the user's until the user changes it.
@@ -67,7 +63,7 @@ impl Navigator {
 
     /// Returns the exit message after the final automatic save, e.g.
     /// `To continue: raft-play --load last`.
-    fn format_farewell_after_autosave<W: Playable>(&self, cx: &Workspace<W>, has_work: bool) -> String {
+    fn format_farewell_after_autosave(&self, cx: &Workspace, has_work: bool) -> String {
         let resume_hint = self.format_resume_hint(cx);
 
         // There is no name if the run was not worth saving.
@@ -94,7 +90,7 @@ impl Navigator {
     }
 
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
-    pub(crate) fn format_farewell<W: Playable>(&self, cx: &Workspace<W>) -> String {
+    pub(crate) fn format_farewell(&self, cx: &Workspace) -> String {
         self.format_resume_hint(cx)
             .unwrap_or_else(|| cx.files.farewell_message())
     }
@@ -103,7 +99,7 @@ impl Navigator {
     /// `To continue: raft-play learn`.
     ///
     /// Returns `None` for other activities, and for a lecture that is still at its first slide.
-    fn format_resume_hint<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
+    fn format_resume_hint(&self, cx: &Workspace) -> Option<String> {
         if continues_in_data_folder(self.is_in_data_folder, &self.activity) {
             return Some(format!(
                 "To continue: {}",
@@ -131,16 +127,13 @@ impl Navigator {
 }
 
 /// Returns the exit message for a cluster that was not saved, because the user changed nothing.
-fn format_unchanged_farewell<W: Playable>(cx: &Workspace<W>) -> String {
+fn format_unchanged_farewell(cx: &Workspace) -> String {
     let program = cx.machine_vtable().program;
     format!("You changed nothing in this cluster. To continue your earlier work: {program} --load last")
 }
 
 /// Returns the command that opens the user's data folder, e.g. `raft-play --data-dir d`.
-pub(super) fn format_data_folder_command<W: Playable>(
-    folder: Option<&Path>,
-    cx: &Workspace<W>,
-) -> Option<String> {
+pub(super) fn format_data_folder_command(folder: Option<&Path>, cx: &Workspace) -> Option<String> {
     let path = folder?.to_string_lossy();
     // Otherwise the path would be taken for an option.
     let prefix = if path.starts_with('-') { "./" } else { "" };

@@ -3,7 +3,6 @@
 use super::{Navigator, SuspendedScreen};
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
-use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 
 /// Whether a search result is still being opened, or is on the screen already.
@@ -59,7 +58,7 @@ impl Navigator {
 
     /// Prepares for a command that opens a search result. The caller executes that command, and
     /// then calls [`finish_search_visit`](Self::finish_search_visit).
-    pub(crate) fn begin_search_visit<W: Playable>(&mut self, cx: &mut Workspace<W>) -> SearchVisit {
+    pub(crate) fn begin_search_visit(&mut self, cx: &mut Workspace) -> SearchVisit {
         let mut was_unchanged_result = self.is_unchanged_search_result(cx);
         if let UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course) =
             &mut self.activity
@@ -83,7 +82,7 @@ impl Navigator {
 
     /// Makes `u` return from the opened result to where the first search began. On the way, it stops
     /// at each earlier result that the user has changed.
-    pub(crate) fn finish_search_visit<W: Playable>(&mut self, cx: &mut Workspace<W>, visit: SearchVisit) {
+    pub(crate) fn finish_search_visit(&mut self, cx: &mut Workspace, visit: SearchVisit) {
         let Some(previous_screen) = self.undo_screens.last_mut() else {
             // Nothing was opened.
             self.search_visit = visit.previous_visit;
@@ -108,7 +107,7 @@ impl Navigator {
     }
 
     /// Says how to leave a search result, e.g. `u returns to where you were`.
-    fn show_return_hint<W: Playable>(&self, cx: &mut Workspace<W>) {
+    fn show_return_hint(&self, cx: &mut Workspace) {
         let destination = match self.undo_screens.last() {
             Some(previous_screen) if previous_screen.is_in_data_folder => "your data folder",
             Some(_) | None => "where you were",
@@ -122,7 +121,7 @@ impl Navigator {
     /// Returns e.g. `raft-play --load previous`, or `None` outside a search result.
     ///
     /// The result must be saved before this call, because saving it renames the other saves.
-    pub(super) fn describe_return_to_search_origin<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
+    pub(super) fn describe_return_to_search_origin(&self, cx: &Workspace) -> Option<String> {
         let is_search_result = self.search_visit.is_some();
         if !is_search_result {
             return None;
@@ -146,7 +145,7 @@ impl Navigator {
 
     /// Keeps the lecture in which the search began on hold. A lecture that was itself an earlier
     /// search result ends.
-    fn keep_search_origin_lecture_on_hold<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    fn keep_search_origin_lecture_on_hold(&mut self, cx: &mut Workspace) {
         let Some(origin) = self.undo_screens.last() else {
             return;
         };
@@ -159,12 +158,12 @@ impl Navigator {
     }
 
     /// True if the screen shows a search result, and the user has changed nothing in it.
-    pub(super) fn is_unchanged_search_result<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn is_unchanged_search_result(&self, cx: &Workspace) -> bool {
         self.search_visit.is_some() && cx.session.user_action_count() == 0
     }
 
     /// True if the screen shows a search result, and the user has undone all their commands in it.
-    pub(super) fn has_undone_changes_to_search_result<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn has_undone_changes_to_search_result(&self, cx: &Workspace) -> bool {
         // At the prompt, the user opens a result by typing its command. So any scene or lecture
         // that has replaced another screen can be a result.
         let may_be_result_at_prompt = cx.toast_state.is_at_prompt

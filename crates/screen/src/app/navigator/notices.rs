@@ -1,13 +1,12 @@
 //! Tells the user that a cluster was opened, and what has become of the previous one.
 
 use super::Navigator;
-use crate::cluster::session::Playable;
 use crate::state::view::Pace;
 use crate::workspace::Workspace;
 use crate::workspace::toast::join_sentences;
 
 /// Shows a warning about the file that was just opened, in front of any current message.
-pub(super) fn show_file_warning<W: Playable>(cx: &mut Workspace<W>, warning: String) {
+pub(super) fn show_file_warning(cx: &mut Workspace, warning: String) {
     if cx.toast_state.is_at_prompt {
         cx.toast_state.file_warnings.push(warning);
         return;
@@ -21,7 +20,7 @@ pub(super) fn show_file_warning<W: Playable>(cx: &mut Workspace<W>, warning: Str
 }
 
 /// Confirms that a cluster was opened, and says how to go on, e.g. `Opened. Space starts it`.
-pub(super) fn show_opened_notice<W: Playable>(cx: &mut Workspace<W>) {
+pub(super) fn show_opened_notice(cx: &mut Workspace) {
     let text = if cx.toast_state.is_at_prompt || cx.view.pace != Pace::Paused {
         "Opened"
     } else if cx.view.notes.steps.is_empty() {
@@ -37,9 +36,9 @@ impl Navigator {
     ///
     /// `previous_save_result` is `None` if the cluster had no work to save as `previous`.
     /// `loses_data_folder` is true if undo can't reach the cluster in the data folder any more.
-    pub(super) fn report_closed_cluster<W: Playable>(
+    pub(super) fn report_closed_cluster(
         &self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         previous_save_result: Option<Result<(), String>>,
         loses_data_folder: bool,
     ) {
@@ -63,7 +62,7 @@ impl Navigator {
 }
 
 /// Returns the keys that return to the previous screen, e.g. `u` or `x and then u`.
-fn format_return_keys<W: Playable>(cx: &Workspace<W>) -> String {
+fn format_return_keys(cx: &Workspace) -> String {
     // In the course, `u` undoes a move, so the user must leave the course first.
     let prefix = if cx.view.course.is_some() {
         "x and then "
@@ -74,7 +73,7 @@ fn format_return_keys<W: Playable>(cx: &Workspace<W>) -> String {
 }
 
 /// Adds to the toast that the replaced cluster is saved as `previous`.
-fn append_previous_save_notice<W: Playable>(cx: &mut Workspace<W>) {
+fn append_previous_save_notice(cx: &mut Workspace) {
     const NOTICE_FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
 
     // In the course, `u` undoes a move instead of returning.

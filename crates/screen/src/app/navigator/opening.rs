@@ -19,7 +19,6 @@ use crate::activity::lecture::LectureActivity;
 use crate::activity::place::ActivityPlace;
 use crate::app::activity_handlers::{recovery, refresh};
 use crate::app::handlers::reachability;
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::view::Pace;
 use crate::store::error::FileError;
@@ -71,11 +70,7 @@ fn default_title(opening: &Opening) -> Option<String> {
 impl Navigator {
     /// Saves the user's work, and then replaces what is on the screen with `opening`. On an error,
     /// the screen is unchanged.
-    pub(crate) fn open<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        opening: Opening,
-    ) -> Result<(), String> {
+    pub(crate) fn open(&mut self, cx: &mut Workspace, opening: Opening) -> Result<(), String> {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
             Opening::Quiz(None, count) => Opening::Quiz(
@@ -97,7 +92,7 @@ impl Navigator {
     }
 
     /// Like [`open`](Self::open), but shows an error to the user instead of returning it.
-    pub(crate) fn open_or_show_error<W: Playable>(&mut self, cx: &mut Workspace<W>, opening: Opening) {
+    pub(crate) fn open_or_show_error(&mut self, cx: &mut Workspace, opening: Opening) {
         let open_result = self.open(cx, opening);
         if let Err(message) = open_result {
             cx.show_error(message);
@@ -108,10 +103,10 @@ impl Navigator {
     ///
     /// `kind` is `None` if the new cluster is unrelated to the current one. On an error, the screen
     /// is unchanged.
-    pub(crate) fn replace_cluster<W: Playable>(
+    pub(crate) fn replace_cluster(
         &mut self,
-        cx: &mut Workspace<W>,
-        resolve: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest, FileError>,
+        cx: &mut Workspace,
+        resolve: impl FnOnce(&mut dyn ScreenFiles) -> Result<ResolvedOpenRequest, FileError>,
         kind: Option<NavigationKind>,
     ) -> Result<(), String> {
         // Capture the current run first, because `resolve` switches the files to the new cluster.
@@ -197,9 +192,9 @@ impl Navigator {
     }
 
     /// Begins the activity for a cluster that has just been opened, or continues it at `place`.
-    pub(crate) fn begin_activity<W: Playable>(
+    pub(crate) fn begin_activity(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         opening: Opening,
         pose: Option<Pose>,
         purpose: ActivityAfterOpen,
@@ -265,7 +260,7 @@ impl Navigator {
     }
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
-    pub(crate) fn begin_free_play_or_task<W: Playable>(&mut self, cx: &mut Workspace<W>, pose: Option<Pose>) {
+    pub(crate) fn begin_free_play_or_task(&mut self, cx: &mut Workspace, pose: Option<Pose>) {
         let files = cx.files.as_mut();
         let is_task =
             files.task_end_time().is_some() || files.grade_for_task_panel(cx.session.run_so_far()).is_some();
@@ -281,9 +276,9 @@ impl Navigator {
 
     /// Keeps an interrupted lecture on hold during free play or a story, so that it can be resumed.
     /// Any other activity ends the lecture.
-    pub(super) fn hold_or_end_interrupted_lecture<W: Playable>(
+    pub(super) fn hold_or_end_interrupted_lecture(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         lecture: Option<Box<LectureActivity>>,
     ) {
         match (&mut self.activity, lecture) {

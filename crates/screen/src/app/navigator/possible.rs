@@ -16,7 +16,6 @@ use super::opening::NavigationKind;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
 use crate::app::handlers::reachability;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
@@ -121,17 +120,14 @@ fn find_typed_logs(activity: &UserActivity) -> Option<&State> {
 }
 
 /// Returns the typed logs if one of them is `?`, and the cluster has not moved since they were opened.
-fn find_logs_with_unknowns<'a, W: Playable>(
-    activity: &'a UserActivity,
-    cx: &Workspace<W>,
-) -> Option<&'a State> {
+fn find_logs_with_unknowns<'a>(activity: &'a UserActivity, cx: &Workspace) -> Option<&'a State> {
     let is_at_start = cx.session.current_point().moment == cx.session.first_point().moment;
     find_typed_logs(activity).filter(|logs| is_at_start && logs.has_unknown_log())
 }
 
 impl Navigator {
     /// Opens a cluster with the logs that the user has typed.
-    pub(crate) fn open_typed_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, state: State) {
+    pub(crate) fn open_typed_logs(&mut self, cx: &mut Workspace, state: State) {
         match self.open(cx, Opening::Logs(state, None)) {
             Ok(()) => cx.session.count_user_action(),
             Err(error) => cx.show_error(error),
@@ -139,7 +135,7 @@ impl Navigator {
     }
 
     /// Edits the selected server at the cursor in the logs, or shows why that is impossible.
-    pub(crate) fn edit_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LogEdit) {
+    pub(crate) fn edit_logs(&mut self, cx: &mut Workspace, edit: LogEdit) {
         match self.try_edit_logs(cx, edit) {
             Ok(()) => cx.session.count_user_action(),
             Err(error) => cx.show_error(error),
@@ -147,7 +143,7 @@ impl Navigator {
     }
 
     /// Edits the selected server, and opens a cluster with the result.
-    fn try_edit_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LogEdit) -> Result<(), String> {
+    fn try_edit_logs(&mut self, cx: &mut Workspace, edit: LogEdit) -> Result<(), String> {
         let cursor = cx.view.log_cursor().flatten();
         let selected = cx.view.selected(cx.session.cluster());
         self.activity.check_may_ask_possibility(&cx.view)?;
@@ -187,9 +183,9 @@ impl Navigator {
     }
 
     /// Opens the cluster again with one server changed. `state` describes the result.
-    fn reopen_with_edited_server<W: Playable>(
+    fn reopen_with_edited_server(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         server: &EditedServer,
         state: State,
     ) -> Result<(), String> {
@@ -206,7 +202,7 @@ impl Navigator {
         let navigation_kind = continues_edits.then_some(NavigationKind::NextEdit);
         let previous_notes = cx.view.notes.clone();
         let has_labels = cx.session.story().labels().is_some();
-        let resolve = |files: &mut dyn ScreenFiles<W>| {
+        let resolve = |files: &mut dyn ScreenFiles| {
             let labels = has_labels.then(|| state.table_labels());
             let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
             Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))
@@ -222,11 +218,7 @@ impl Navigator {
 
     /// Answers whether the selected server can lead next, or whether the entry at the cursor can be
     /// lost or committed.
-    pub(crate) fn answer_possibility_at_cursor<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        outcome: Outcome,
-    ) {
+    pub(crate) fn answer_possibility_at_cursor(&mut self, cx: &mut Workspace, outcome: Outcome) {
         let cluster = cx.session.cluster();
         let Some(node) = cx.view.selected(cluster).and_then(|id| cluster.node(id)) else {
             return;
@@ -253,7 +245,7 @@ impl Navigator {
 
     /// Answers a question that the palette could not parse, e.g. because it uses custom server
     /// names.
-    pub(crate) fn answer_typed_question<W: Playable>(&mut self, cx: &mut Workspace<W>, text: &str) {
+    pub(crate) fn answer_typed_question(&mut self, cx: &mut Workspace, text: &str) {
         let labelled_state = reachability::apply_current_labels(cx, State::default());
         match labelled_state.parse_question_or_ask_all(text) {
             Ok(parsed) => self.search_and_show_answer(cx, parsed.question, parsed.fallback_notice()),
@@ -263,9 +255,9 @@ impl Navigator {
 
     /// Searches for the answer, opens the run that demonstrates it, and shows the answer after the
     /// question. If there is a `remark`, it is shown in place of the question.
-    pub(crate) fn search_and_show_answer<W: Playable>(
+    pub(crate) fn search_and_show_answer(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         question: Question,
         remark: Option<&str>,
     ) {
@@ -309,9 +301,9 @@ impl Navigator {
 
     /// Searches until the question is answered, the user stops the search, or a web page runs out
     /// of time.
-    fn search_for_possibility_answer<W: Playable>(
+    fn search_for_possibility_answer(
         &self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         question: Question,
     ) -> Result<SearchOutcome, String> {
         self.activity.check_may_ask_possibility(&cx.view)?;
@@ -345,9 +337,9 @@ impl Navigator {
 
     /// Opens the run that demonstrates an answer at its beginning, with its notes. It becomes a
     /// branch of the current run if possible, and a new cluster otherwise.
-    fn open_answer_run<W: Playable>(
+    fn open_answer_run(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         answer: &Answer,
         question: Question,
         can_branch: bool,
@@ -408,12 +400,7 @@ impl Navigator {
 }
 
 /// Shows an answer in a long-lasting toast. If it has a run, also says how to play that.
-fn show_answer_toast<W: Playable>(
-    cx: &mut Workspace<W>,
-    heading: &str,
-    answer: &Answer,
-    names: &ServerNames,
-) {
+fn show_answer_toast(cx: &mut Workspace, heading: &str, answer: &Answer, names: &ServerNames) {
     let mut key_hint = String::new();
     let mut button_hint = "";
     if answer.run.is_some() {

@@ -7,7 +7,6 @@ use raft_play_files::teaching::possible;
 use raft_play_files::teaching::slides::reseed_initial_cluster;
 
 use super::Navigator;
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::files::{ClusterSource, ScreenFiles};
 use crate::store::open::ResolvedOpenRequest;
@@ -15,11 +14,7 @@ use crate::workspace::Workspace;
 
 impl Navigator {
     /// Restarts the run with plain Figure 2 if `is_plain` is true, or with the whole algorithm.
-    pub(crate) fn restart_as_figure_2_or_full_raft<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        is_plain: bool,
-    ) {
+    pub(crate) fn restart_as_figure_2_or_full_raft(&mut self, cx: &mut Workspace, is_plain: bool) {
         let algorithm_name = if is_plain {
             "plain Figure 2"
         } else {
@@ -40,7 +35,7 @@ impl Navigator {
     }
 
     /// Restarts the run from its initial state, with another seed.
-    pub(crate) fn restart_with_seed<W: Playable>(&mut self, cx: &mut Workspace<W>, seed: u64) {
+    pub(crate) fn restart_with_seed(&mut self, cx: &mut Workspace, seed: u64) {
         let was_in_data_folder = self.is_in_data_folder;
         let run_origin = cx.capture_run_for_save().and_then(|run| run.past?.start);
 
@@ -54,9 +49,9 @@ impl Navigator {
 
     /// Opens the initial state of the run again, with another seed. If the run began with an
     /// included scene, `scene` is its name.
-    fn reopen_with_seed<W: Playable>(
+    fn reopen_with_seed(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         scene: Option<String>,
         seed: u64,
     ) -> Result<(), String> {
@@ -68,15 +63,15 @@ impl Navigator {
     }
 
     /// Replaces the cluster with `initial_state`, and keeps the labels of the current run.
-    fn open_initial_state<W: Playable>(
+    fn open_initial_state(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         initial_state: Save,
         has_typed_logs: bool,
     ) -> Result<(), String> {
         let labels = cx.session.story().labels().cloned();
 
-        let resolve = |files: &mut dyn ScreenFiles<W>| {
+        let resolve = |files: &mut dyn ScreenFiles| {
             let mut opened =
                 files.open_cluster(ClusterSource::from_state(initial_state.clone(), labels.clone()))?;
 
@@ -93,8 +88,8 @@ impl Navigator {
 }
 
 /// Shows e.g. `The run begins again, with seed 7. u returns`, or why the restart has failed.
-fn report_restart<W: Playable>(
-    cx: &mut Workspace<W>,
+fn report_restart(
+    cx: &mut Workspace,
     open_result: Result<(), String>,
     change: &str,
     was_in_data_folder: bool,
@@ -113,7 +108,7 @@ fn report_restart<W: Playable>(
 
 /// Returns the state in which the current run began. Fails for a homework task, and for a
 /// cluster of the user's programs.
-fn initial_state_of_run<W: Playable>(cx: &mut Workspace<W>) -> Result<Save, String> {
+fn initial_state_of_run(cx: &mut Workspace) -> Result<Save, String> {
     const NO_SAVE_ERROR: &str = "Your own programs follow their own algorithm";
 
     let SavedRun { save, past, .. } = cx.capture_run_for_save().ok_or(NO_SAVE_ERROR)?;

@@ -8,7 +8,6 @@ use super::{Navigator, SuspendedScreen, excursion};
 use crate::activity::UserActivity;
 use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
-use crate::cluster::session::Playable;
 use crate::state::action::Action;
 use crate::state::opening::Opening;
 use crate::state::overlay::{Mode, Overlay};
@@ -23,7 +22,7 @@ const MAX_UNDOABLE_EDITS: usize = 200;
 impl Navigator {
     /// Handles `u`. It returns to a run that the notes have left or to the previous screen, or takes
     /// back an answer or a command.
-    pub(crate) fn undo_last_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn undo_last_step(&mut self, cx: &mut Workspace) {
         if slides::can_return_to_left_run(cx, &self.activity) {
             slides::return_to_left_run(cx, &mut self.activity);
         } else if excursion::is_excursion_untouched(self, cx) {
@@ -38,7 +37,7 @@ impl Navigator {
     }
 
     /// True if [`undo_last_step`](Self::undo_last_step) has something to return to or to take back.
-    pub(crate) fn can_undo<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(crate) fn can_undo(&self, cx: &Workspace) -> bool {
         slides::can_return_to_left_run(cx, &self.activity)
             || excursion::is_excursion_untouched(self, cx)
             || self.should_undo_return_to_previous_screen(cx)
@@ -49,9 +48,9 @@ impl Navigator {
     /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
     ///
     /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
-    pub(super) fn leave_screen<W: Playable>(
+    pub(super) fn leave_screen(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         run: Option<SavedRun>,
         kind: Option<NavigationKind>,
     ) {
@@ -92,7 +91,7 @@ impl Navigator {
     }
 
     /// Captures the current screen, so that undo can restore it.
-    pub(super) fn capture_screen<W: Playable>(&self, cx: &Workspace<W>, run: SavedRun) -> SuspendedScreen {
+    pub(super) fn capture_screen(&self, cx: &Workspace, run: SavedRun) -> SuspendedScreen {
         SuspendedScreen {
             run,
             has_work: cx.has_work(),
@@ -114,11 +113,7 @@ impl Navigator {
     }
 
     /// Counts an action as user activity on this screen, and returns true if it was counted.
-    pub(crate) fn count_action_unless_passive<W: Playable>(
-        &mut self,
-        cx: &Workspace<W>,
-        action: &Action,
-    ) -> bool {
+    pub(crate) fn count_action_unless_passive(&mut self, cx: &Workspace, action: &Action) -> bool {
         let is_passive = match action {
             Action::Confirm | Action::Choose(_) | Action::Complete => cx.view.mode() == Mode::Palette,
             _ => action.needs().is_passive,
@@ -139,7 +134,7 @@ impl Navigator {
     /// True if undo should return to the previous screen, instead of undoing a command on this one.
     ///
     /// It should if the user has just left a screen with work, or if there is nothing to undo here.
-    pub(crate) fn should_undo_return_to_previous_screen<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(crate) fn should_undo_return_to_previous_screen(&self, cx: &Workspace) -> bool {
         if self.is_unchanged_search_result(cx) || self.has_undone_changes_to_search_result(cx) {
             return true;
         }
@@ -159,7 +154,7 @@ impl Navigator {
     }
 
     /// Returns to the screen that the user has left most recently, or undoes the latest log edit.
-    pub(crate) fn return_to_previous_screen<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn return_to_previous_screen(&mut self, cx: &mut Workspace) {
         let Some(previous_screen) = self.undo_screens.pop() else {
             return;
         };
@@ -182,7 +177,7 @@ impl Navigator {
     }
 
     /// True if a log edit was undone, and the user has given no command since.
-    pub(crate) fn can_redo_edit<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(crate) fn can_redo_edit(&self, cx: &Workspace) -> bool {
         if self.redo_screens.is_empty() {
             return false;
         }
@@ -192,7 +187,7 @@ impl Navigator {
     }
 
     /// Redoes the log edit that was undone most recently.
-    pub(crate) fn redo_edit<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(crate) fn redo_edit(&mut self, cx: &mut Workspace) {
         let Some(edited_screen) = self.redo_screens.pop() else {
             return;
         };
@@ -212,9 +207,9 @@ impl Navigator {
     /// screen that it replaces is returned.
     ///
     /// On failure, shows the error and gives `screen` back to the caller.
-    pub(super) fn reopen_screen<W: Playable>(
+    pub(super) fn reopen_screen(
         &mut self,
-        cx: &mut Workspace<W>,
+        cx: &mut Workspace,
         screen: SuspendedScreen,
         is_edit: bool,
     ) -> Result<Option<SuspendedScreen>, Box<SuspendedScreen>> {
@@ -230,7 +225,7 @@ impl Navigator {
         // Opening clears the redo stack, and can push to the undo stack. So set both aside.
         let undo_screens = std::mem::take(&mut self.undo_screens);
         let redo_screens = std::mem::take(&mut self.redo_screens);
-        let resolve = |files: &mut dyn ScreenFiles<W>| files.open_cluster_and_choose_activity(opening);
+        let resolve = |files: &mut dyn ScreenFiles| files.open_cluster_and_choose_activity(opening);
         let open_result = self.replace_cluster(cx, resolve, Some(kind));
         let replaced_screen = self.undo_screens.pop();
 
@@ -256,12 +251,7 @@ impl Navigator {
     }
 
     /// Restores everything of a suspended screen except its run, which must be open already.
-    fn restore_screen_state<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        screen: SuspendedScreen,
-        is_edit: bool,
-    ) {
+    fn restore_screen_state(&mut self, cx: &mut Workspace, screen: SuspendedScreen, is_edit: bool) {
         // Restore the activity and the view.
         self.activity = match screen.activity {
             UserActivity::Task(_) => UserActivity::Task(Box::default()),
@@ -314,7 +304,7 @@ impl Navigator {
 }
 
 /// True if the current branch, or a past that is still being recovered, has a command.
-fn has_commands_in_history<W: Playable>(cx: &Workspace<W>) -> bool {
+fn has_commands_in_history(cx: &Workspace) -> bool {
     let (_, _, branch_end) = cx.session.position_and_branch_end();
     if branch_end.commands > 0 {
         return true;

@@ -6,7 +6,6 @@ use raft_play_files::lesson::CommandKind;
 use super::input::{ClosedPalette, FollowUp};
 use super::why;
 use crate::app::handlers::{homework, refusal};
-use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette::{self, CommandFeedback, CommandScope};
 use crate::state::action::Action;
@@ -16,14 +15,14 @@ use crate::workspace::Workspace;
 use crate::workspace::toast::join_sentences;
 
 /// Completes the line in the palette with the highlighted candidate.
-pub(crate) fn complete_palette_line<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn complete_palette_line(cx: &mut Workspace) {
     with_palette(cx, palette::complete_typed_line);
 }
 
 /// Calls `change` on the open palette, and returns its result. Returns `None` if no palette is
 /// open.
-pub(super) fn with_palette<W: Playable, T>(
-    cx: &mut Workspace<W>,
+pub(super) fn with_palette<T>(
+    cx: &mut Workspace,
     change: impl FnOnce(&mut Palette, &CommandScope<'_>) -> T,
 ) -> Option<T> {
     // Take the palette out of the view meanwhile, because the scope borrows all of `cx`.
@@ -42,7 +41,7 @@ pub(super) fn with_palette<W: Playable, T>(
 }
 
 /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
-pub(super) fn submit_palette_line<W: Playable>(cx: &mut Workspace<W>) -> Option<FollowUp> {
+pub(super) fn submit_palette_line(cx: &mut Workspace) -> Option<FollowUp> {
     let Some(typed_line) = with_palette(cx, palette::handle_enter)? else {
         explain_palette_error(cx);
         return None;
@@ -62,7 +61,7 @@ pub(super) fn submit_palette_line<W: Playable>(cx: &mut Workspace<W>) -> Option<
 }
 
 /// Adds advice to the error of the open palette, if the error is about the typed line.
-fn explain_palette_error<W: Playable>(cx: &mut Workspace<W>) {
+fn explain_palette_error(cx: &mut Workspace) {
     let Some(Overlay::Palette(palette)) = &cx.view.overlay else {
         return;
     };
@@ -75,7 +74,7 @@ fn explain_palette_error<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Shows the window that the palette has replaced, so that an export includes it.
-fn restore_replaced_window<W: Playable>(cx: &mut Workspace<W>, palette: &Palette) {
+fn restore_replaced_window(cx: &mut Workspace, palette: &Palette) {
     match palette.replaced_window.as_deref().cloned() {
         Some(Overlay::Why(why)) => why::show_explanation(cx, why.line, why.chain),
         window => cx.view.overlay = window,
@@ -83,7 +82,7 @@ fn restore_replaced_window<W: Playable>(cx: &mut Workspace<W>, palette: &Palette
 }
 
 /// Reopens the task panel. Without it, the letters of the next answer would run as keys.
-fn return_to_task_panel<W: Playable>(cx: &mut Workspace<W>) {
+fn return_to_task_panel(cx: &mut Workspace) {
     if let Some(assignment) = &cx.view.assignment {
         let progress = assignment.to_task_progress(CommandPrefix::Colon);
         cx.view.overlay = Some(Overlay::Task(Box::new(progress)));
@@ -91,7 +90,7 @@ fn return_to_task_panel<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Opens the palette with the current answer to a question.
-pub(crate) fn edit_answer<W: Playable>(cx: &mut Workspace<W>, question_number: usize) {
+pub(crate) fn edit_answer(cx: &mut Workspace, question_number: usize) {
     let Some(question) = homework::find_question(cx, question_number) else {
         return cx.show_error(format!("There is no question {question_number}"));
     };
@@ -108,14 +107,14 @@ pub(crate) fn edit_answer<W: Playable>(cx: &mut Workspace<W>, question_number: u
 }
 
 /// Shows the feedback on the line that was executed, or opens the palette again if it was refused.
-pub(crate) fn report_line_result<W: Playable>(cx: &mut Workspace<W>, closed_palette: ClosedPalette) {
+pub(crate) fn report_line_result(cx: &mut Workspace, closed_palette: ClosedPalette) {
     append_feedback_to_toast(cx, closed_palette.feedback);
     reopen_palette_if_refused(cx, closed_palette.palette);
 }
 
 /// Returns the sentences to show after the typed line has succeeded or was refused, e.g.
 /// `That was :crash 2` for a synonym. A candidate from the list gets none.
-fn prepare_command_feedback<W: Playable>(cx: &Workspace<W>, palette: &Palette) -> CommandFeedback {
+fn prepare_command_feedback(cx: &Workspace, palette: &Palette) -> CommandFeedback {
     if palette.selected.is_some() {
         return CommandFeedback::default();
     }
@@ -131,7 +130,7 @@ fn prepare_command_feedback<W: Playable>(cx: &Workspace<W>, palette: &Palette) -
 
 /// Moves an error toast into the palette and opens it again, so that the user can correct the
 /// refused command.
-fn reopen_palette_if_refused<W: Playable>(cx: &mut Workspace<W>, mut palette: Palette) {
+fn reopen_palette_if_refused(cx: &mut Workspace, mut palette: Palette) {
     // Logs that Raft can't reach are not refused: they open with a verdict.
     if cx.view.overlay.is_some() || cx.toast_state.verdict.is_some() {
         return;
@@ -147,7 +146,7 @@ fn reopen_palette_if_refused<W: Playable>(cx: &mut Workspace<W>, mut palette: Pa
 
 /// Adds the feedback on a typed line to the toast that the line has caused. If there is no
 /// toast, shows the feedback alone, unless the line has opened a window.
-fn append_feedback_to_toast<W: Playable>(cx: &mut Workspace<W>, feedback: CommandFeedback) {
+fn append_feedback_to_toast(cx: &mut Workspace, feedback: CommandFeedback) {
     let is_refused = cx.view.toast.as_ref().is_some_and(|toast| toast.is_error);
     let sentence = if is_refused {
         feedback.on_refusal
@@ -170,7 +169,7 @@ fn append_feedback_to_toast<W: Playable>(cx: &mut Workspace<W>, feedback: Comman
 
 /// Helps with an `answer` command in the palette. For `answer 2`, lists the possible answers.
 /// For `answer 2 xyz`, shows what is wrong with the format of `xyz`, if anything.
-fn add_answer_hints<W: Playable>(cx: &Workspace<W>, palette: &mut Palette) {
+fn add_answer_hints(cx: &Workspace, palette: &mut Palette) {
     let line = palette.input.value();
 
     // Until the answer has its first character, the line does not parse as a command.

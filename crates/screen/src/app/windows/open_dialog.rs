@@ -3,7 +3,6 @@
 use super::input::{FollowUp, OverlayInput};
 use super::search;
 use crate::app::handlers::saving;
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::{Host, OpenDialog, OpenRow, Overlay};
@@ -11,7 +10,7 @@ use crate::store::files::ScreenFiles;
 use crate::workspace::Workspace;
 
 /// Selects a row of the dialog or of its search, whose first results are the rows of the dialog.
-pub(super) fn select_row<W: Playable>(dialog: &mut OpenDialog, row: usize, files: &dyn ScreenFiles<W>) {
+pub(super) fn select_row(dialog: &mut OpenDialog, row: usize, files: &dyn ScreenFiles) {
     let is_save = row < dialog.rows.len();
     if is_save {
         dialog.chosen = row;
@@ -27,7 +26,7 @@ pub(super) fn select_row<W: Playable>(dialog: &mut OpenDialog, row: usize, files
 }
 
 /// Returns the preview of the selected row. Each save is read only once.
-fn read_preview<W: Playable>(dialog: &mut OpenDialog, files: &dyn ScreenFiles<W>) -> Vec<String> {
+fn read_preview(dialog: &mut OpenDialog, files: &dyn ScreenFiles) -> Vec<String> {
     match dialog.rows.get(dialog.chosen) {
         Some(row) if row.is_lecture() => {
             vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
@@ -55,7 +54,7 @@ fn find_selected_opening(dialog: &OpenDialog) -> Option<Opening> {
 }
 
 /// Lists the saves, and returns a dialog that shows them all.
-pub(super) fn autosave_and_build_open_dialog<W: Playable>(cx: &mut Workspace<W>) -> OpenDialog {
+pub(super) fn autosave_and_build_open_dialog(cx: &mut Workspace) -> OpenDialog {
     // An automatic save renames the older ones, which must not happen while the user chooses.
     // So save first. A failure can be ignored here, because the header shows it.
     let is_autosave_on = cx.autosave.saver.clock.is_some();
@@ -82,10 +81,7 @@ pub(super) fn autosave_and_build_open_dialog<W: Playable>(cx: &mut Workspace<W>)
 }
 
 /// Moves the selection, edits the filter, or asks to open a save.
-pub(super) fn handle_open_dialog_input<W: Playable>(
-    cx: &mut Workspace<W>,
-    input: OverlayInput<'_>,
-) -> Option<FollowUp> {
+pub(super) fn handle_open_dialog_input(cx: &mut Workspace, input: OverlayInput<'_>) -> Option<FollowUp> {
     let Some(Overlay::Open(dialog)) = &mut cx.view.overlay else {
         return None;
     };

@@ -8,7 +8,6 @@ use super::input::{FollowUp, LineEdit, OverlayInput};
 use super::{InputHistories, command_palette, open_dialog, save_dialog, search, why};
 use crate::app::handlers::{dialogs, links, log_cursor, messages, travel};
 use crate::cluster::filter::Filter;
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::input::palette;
 use crate::state::action::DialogKind;
@@ -50,11 +49,7 @@ fn find_paste_error(overlay: &Overlay, input: &OverlayInput<'_>) -> Option<Strin
 }
 
 /// Opens the prompt or the dialog of this kind, in place of any open overlay.
-pub(crate) fn open_overlay<W: Playable>(
-    cx: &mut Workspace<W>,
-    histories: &mut InputHistories,
-    kind: DialogKind,
-) {
+pub(crate) fn open_overlay(cx: &mut Workspace, histories: &mut InputHistories, kind: DialogKind) {
     let needs_links = matches!(
         kind,
         DialogKind::Partition | DialogKind::Groups | DialogKind::Link { .. } | DialogKind::Links
@@ -99,8 +94,8 @@ pub(crate) fn open_overlay<W: Playable>(
 }
 
 /// Handles input for the open overlay. Overlays ignore input that they don't need.
-pub(crate) fn handle_overlay_input<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(crate) fn handle_overlay_input(
+    cx: &mut Workspace,
     histories: &mut InputHistories,
     input: OverlayInput<'_>,
     help_page_count: usize,
@@ -126,7 +121,7 @@ pub(crate) fn handle_overlay_input<W: Playable>(
 
 /// True if this row of the palette or of the list of saves is selected, so that a click on it
 /// confirms. A search has a selection of its own.
-fn is_selected_row<W: Playable>(cx: &Workspace<W>, row: usize) -> bool {
+fn is_selected_row(cx: &Workspace, row: usize) -> bool {
     match &cx.view.overlay {
         Some(Overlay::Palette(palette)) => palette.selected == Some(row),
         Some(Overlay::Open(dialog)) => {
@@ -137,8 +132,8 @@ fn is_selected_row<W: Playable>(cx: &Workspace<W>, row: usize) -> bool {
 }
 
 /// Updates the input history, and calls the open overlay's handler for the input.
-fn route_overlay_input<W: Playable>(
-    cx: &mut Workspace<W>,
+fn route_overlay_input(
+    cx: &mut Workspace,
     histories: &mut InputHistories,
     input: OverlayInput<'_>,
     help_page_count: usize,

@@ -5,13 +5,12 @@ use tui_input::InputRequest;
 
 use super::input::{FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::saving;
-use crate::cluster::session::Playable;
 use crate::state::prompt::History;
 use crate::state::view::{Overlay, SaveDialog};
 use crate::workspace::Workspace;
 
 /// Creates the save dialog. It suggests the name under which the cluster was saved or opened.
-pub(super) fn new_save_dialog<W: Playable>(cx: &Workspace<W>) -> SaveDialog {
+pub(super) fn new_save_dialog(cx: &Workspace) -> SaveDialog {
     let name = cx.autosave.user_named_save.as_ref().map(|save| save.name.clone());
     SaveDialog {
         is_name_offered: name.is_some(),
@@ -21,8 +20,8 @@ pub(super) fn new_save_dialog<W: Playable>(cx: &Workspace<W>) -> SaveDialog {
 }
 
 /// Edits the name, recalls an earlier one, or asks to save.
-pub(super) fn handle_save_dialog_input<W: Playable>(
-    cx: &mut Workspace<W>,
+pub(super) fn handle_save_dialog_input(
+    cx: &mut Workspace,
     history: &mut History,
     input: OverlayInput<'_>,
 ) -> Option<FollowUp> {
@@ -67,7 +66,7 @@ fn edit_save_name(dialog: &mut SaveDialog, edit: LineEdit<'_>) {
 }
 
 /// Asks to save the cluster under the name in the dialog.
-fn confirm_save_dialog<W: Playable>(cx: &Workspace<W>, dialog: &SaveDialog) -> FollowUp {
+fn confirm_save_dialog(cx: &Workspace, dialog: &SaveDialog) -> FollowUp {
     let name = dialog.name.value().trim();
 
     // The user agrees to overwrite a file by accepting the suggested name, or by confirming

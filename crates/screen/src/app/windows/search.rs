@@ -7,7 +7,6 @@ use tui_input::Input;
 
 use super::input::{FollowUp, LineEdit, OverlayInput};
 use super::open_dialog;
-use crate::cluster::session::Playable;
 use crate::draw;
 use crate::input::keymap::{self, KeyHint};
 use crate::input::palette;
@@ -47,13 +46,13 @@ fn save_to_search_result(row: &OpenRow) -> SearchResult {
 }
 
 /// Opens the first page of the help, or the search results for `question`.
-pub(crate) fn open_help<W: Playable>(cx: &mut Workspace<W>, question: Option<String>) {
+pub(crate) fn open_help(cx: &mut Workspace, question: Option<String>) {
     let search = question.map(|question| search_help_and_legend(cx, question.into()));
     cx.view.overlay = Some(Overlay::Help(HelpWindow { page: 0, search }));
 }
 
 /// True if the help shows all commands instead of results.
-pub(crate) fn is_help_listing_commands<W: Playable>(cx: &Workspace<W>) -> bool {
+pub(crate) fn is_help_listing_commands(cx: &Workspace) -> bool {
     let Some(search) = cx.view.search() else {
         return false;
     };
@@ -61,7 +60,7 @@ pub(crate) fn is_help_listing_commands<W: Playable>(cx: &Workspace<W>) -> bool {
 }
 
 /// Returns the rows that the help lists: all commands if the user asks for them, else `keys`.
-pub(crate) fn help_rows<W: Playable>(cx: &Workspace<W>, keys: &[KeyHint]) -> Vec<KeyHint> {
+pub(crate) fn help_rows(cx: &Workspace, keys: &[KeyHint]) -> Vec<KeyHint> {
     if is_help_listing_commands(cx) {
         palette::list_commands_by_topic(&cx.command_scope())
     } else {
@@ -71,8 +70,8 @@ pub(crate) fn help_rows<W: Playable>(cx: &Workspace<W>, keys: &[KeyHint]) -> Vec
 
 /// Handles input for the search. Continues with the input that the search's window must handle
 /// instead.
-pub(super) fn handle_search_input<'t, W: Playable>(
-    cx: &mut Workspace<W>,
+pub(super) fn handle_search_input<'t>(
+    cx: &mut Workspace,
     input: OverlayInput<'t>,
 ) -> ControlFlow<Option<FollowUp>, OverlayInput<'t>> {
     if cx.view.mode() == Mode::Help
@@ -114,7 +113,7 @@ pub(super) fn handle_search_input<'t, W: Playable>(
 }
 
 /// Edits the text of the help's search, and searches again. The first edit begins the search.
-fn edit_help_search<W: Playable>(cx: &mut Workspace<W>, edit: LineEdit<'_>) {
+fn edit_help_search(cx: &mut Workspace, edit: LineEdit<'_>) {
     let mut previous_search = cx.view.search().cloned().unwrap_or_default();
     edit.apply_to(&mut previous_search.input);
 
@@ -127,10 +126,7 @@ fn edit_help_search<W: Playable>(cx: &mut Workspace<W>, edit: LineEdit<'_>) {
 
 /// Searches for the filter text of the open dialog, and lists the results after the matching
 /// saves. Returns `None` if the text is empty or a path.
-pub(super) fn search_for_filter<W: Playable>(
-    cx: &Workspace<W>,
-    dialog: &OpenDialog,
-) -> Option<SearchSession> {
+pub(super) fn search_for_filter(cx: &Workspace, dialog: &OpenDialog) -> Option<SearchSession> {
     let filter_text = dialog.filter.value().trim();
     if filter_text.is_empty() || looks_like_path(filter_text) {
         return None;
@@ -152,7 +148,7 @@ pub(super) fn search_for_filter<W: Playable>(
 }
 
 /// Selects a result. If it is a save, also selects it in the open dialog and shows its preview.
-fn select_search_result<W: Playable>(cx: &mut Workspace<W>, row: usize) {
+fn select_search_result(cx: &mut Workspace, row: usize) {
     match &mut cx.view.overlay {
         Some(Overlay::Help(HelpWindow {
             search: Some(search), ..
@@ -164,7 +160,7 @@ fn select_search_result<W: Playable>(cx: &mut Workspace<W>, row: usize) {
 
 /// True if the user has selected a save in the open dialog, or has typed the name of one that
 /// the list lacks.
-fn should_open_save_on_confirm<W: Playable>(cx: &mut Workspace<W>, selected_row: usize) -> bool {
+fn should_open_save_on_confirm(cx: &mut Workspace, selected_row: usize) -> bool {
     let Some(Overlay::Open(dialog)) = &cx.view.overlay else {
         return false;
     };
@@ -189,7 +185,7 @@ fn should_open_save_on_confirm<W: Playable>(cx: &mut Workspace<W>, selected_row:
 }
 
 /// Follows the link of the selected result. A link to a command only types it into the palette.
-fn open_selected_result<W: Playable>(cx: &mut Workspace<W>) -> Option<FollowUp> {
+fn open_selected_result(cx: &mut Workspace) -> Option<FollowUp> {
     let search = cx.view.search()?;
     let result = search.results.get(search.selected_index)?;
 
@@ -207,7 +203,7 @@ fn open_selected_result<W: Playable>(cx: &mut Workspace<W>) -> Option<FollowUp> 
 }
 
 /// Searches for the typed text, and returns a session with the first result selected.
-fn search_help_and_legend<W: Playable>(cx: &Workspace<W>, input: Input) -> SearchSession {
+fn search_help_and_legend(cx: &Workspace, input: Input) -> SearchSession {
     let is_course = cx.view.course.is_some();
     let keys = if is_course {
         keymap::list_course_keys()

@@ -4,7 +4,6 @@ use raft_consensus::types::LogIndex;
 use raft_simulator::playground::Weight;
 
 use crate::app::handlers::{panes, travel};
-use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::describe::request;
 use crate::describe::why::{RowExplanation, subject};
@@ -15,13 +14,13 @@ use crate::state::view::Overlay;
 use crate::workspace::Workspace;
 
 /// Returns the number of story lines that have happened up to the shown moment.
-fn passed_line_count<W: Playable>(cx: &Workspace<W>) -> usize {
+fn passed_line_count(cx: &Workspace) -> usize {
     cx.session.history_position().passed(cx.session.story().len())
 }
 
 /// Explains the row with the cursor, or the last row that was not routine, or else the event at
 /// the shown moment.
-pub(crate) fn explain_current_moment<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn explain_current_moment(cx: &mut Workspace) {
     if let Some(row) = cx.current_frame().row_to_explain() {
         return explain_story_row(cx, row);
     }
@@ -41,7 +40,7 @@ pub(crate) fn explain_current_moment<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Opens the chain of causes for a row of the Story, with its deciding step selected.
-pub(crate) fn explain_story_row<W: Playable>(cx: &mut Workspace<W>, row: usize) {
+pub(crate) fn explain_story_row(cx: &mut Workspace, row: usize) {
     // The chain must describe the current moment, not the preview of an earlier step.
     cx.session.end_moment_preview();
     let explanation = RowExplanation::for_row_with_replays(
@@ -57,7 +56,7 @@ pub(crate) fn explain_story_row<W: Playable>(cx: &mut Workspace<W>, row: usize) 
 /// Explains a line of the Story. If the open chain of causes contains it, that step is
 /// selected. Otherwise this opens the chain of a row that the line decides, or explains the
 /// line alone.
-pub(crate) fn explain_story_line<W: Playable>(cx: &mut Workspace<W>, line: usize) {
+pub(crate) fn explain_story_line(cx: &mut Workspace, line: usize) {
     if line >= cx.session.story().len() {
         return;
     }
@@ -72,7 +71,7 @@ pub(crate) fn explain_story_line<W: Playable>(cx: &mut Workspace<W>, line: usize
 
 /// Selects the next or the previous step of the open chain of causes. For a single event,
 /// explains the next or the previous event that the filter shows.
-pub(super) fn explain_adjacent_step<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(super) fn explain_adjacent_step(cx: &mut Workspace, direction: TimeDirection) {
     let Some(line) = cx.view.explained() else {
         return;
     };
@@ -94,7 +93,7 @@ pub(super) fn explain_adjacent_step<W: Playable>(cx: &mut Workspace<W>, directio
 }
 
 /// Explains the previous or the next outcome that a user would ask about.
-pub(crate) fn explain_adjacent_outcome<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+pub(crate) fn explain_adjacent_outcome(cx: &mut Workspace, direction: TimeDirection) {
     let story = cx.session.story();
     let current_row = match cx.view.chain_of_causes() {
         Some(chain) => Some(chain.row),
@@ -117,7 +116,7 @@ pub(crate) fn explain_adjacent_outcome<W: Playable>(cx: &mut Workspace<W>, direc
 }
 
 /// Returns the story line that "Why?" refers to, or `None` before the first line.
-fn find_line_to_explain<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
+fn find_line_to_explain(cx: &Workspace) -> Option<usize> {
     let current_line = cx.session.here()?;
     if !cx.is_time_running() {
         return Some(current_line);
@@ -134,11 +133,7 @@ fn find_line_to_explain<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
 }
 
 /// Explains a story line, alone or as a step of `chain`, and previews its moment in the picture.
-pub(super) fn show_explanation<W: Playable>(
-    cx: &mut Workspace<W>,
-    line: usize,
-    chain: Option<RowExplanation>,
-) {
+pub(super) fn show_explanation(cx: &mut Workspace, line: usize, chain: Option<RowExplanation>) {
     let position = cx.session.position_and_branch_end();
     cx.view.overlay = Some(Overlay::Why(WhyWindow {
         line,
@@ -158,7 +153,7 @@ pub(super) fn show_explanation<W: Playable>(
 }
 
 /// Returns a chain of causes that has `line` as a step, from a row that the line begins or decides.
-fn find_chain_with_line<W: Playable>(cx: &Workspace<W>, line: usize) -> Option<RowExplanation> {
+fn find_chain_with_line(cx: &Workspace, line: usize) -> Option<RowExplanation> {
     // A filtered Story lists single lines instead of rows.
     let story = cx.session.story();
     if story.filter().is_some() {
@@ -176,11 +171,7 @@ fn find_chain_with_line<W: Playable>(cx: &Workspace<W>, line: usize) -> Option<R
 
 /// Explains something in the picture, such as a server, an entry or a message. `asked_in` is
 /// the view to return to.
-pub(crate) fn explain_subject<W: Playable>(
-    cx: &mut Workspace<W>,
-    subject: Explainable,
-    asked_in: Option<AskedIn>,
-) {
+pub(crate) fn explain_subject(cx: &mut Workspace, subject: Explainable, asked_in: Option<AskedIn>) {
     let cluster = cx.session.cluster();
     let story = cx.session.story();
     let shows_commits = cx.view.shown().commits;
@@ -200,7 +191,7 @@ pub(crate) fn explain_subject<W: Playable>(
 }
 
 /// Closes the explanation, and goes to the moment of the selected step, if it has steps.
-pub(super) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
+pub(super) fn go_to_explained_step(cx: &mut Workspace) {
     let Some(Overlay::Why(WhyWindow { line, .. })) = cx.view.overlay else {
         return panes::close_overlay(cx);
     };
@@ -213,7 +204,7 @@ pub(super) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Goes to the moment that the picture shows, if that is the step of an explanation.
-pub(crate) fn stay_at_explained_step<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn stay_at_explained_step(cx: &mut Workspace) {
     if cx.session.moment_preview().is_some() {
         go_to_explained_step(cx);
     }
@@ -221,7 +212,7 @@ pub(crate) fn stay_at_explained_step<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Explains what is selected in the logs or in the message list. Closing the explanation
 /// returns there.
-pub(crate) fn explain_selection<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn explain_selection(cx: &mut Workspace) {
     if let Some(Overlay::Point(cursor)) = cx.view.overlay {
         return explain_at_log_cursor(cx, cursor);
     }
@@ -241,7 +232,7 @@ pub(crate) fn explain_selection<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Explains the selected server's entry at the cursor, or the server itself for `None`.
-fn explain_at_log_cursor<W: Playable>(cx: &mut Workspace<W>, cursor: Option<LogIndex>) {
+fn explain_at_log_cursor(cx: &mut Workspace, cursor: Option<LogIndex>) {
     let Some(node) = cx.view.selected(cx.session.cluster()) else {
         return;
     };

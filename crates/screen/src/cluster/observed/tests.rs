@@ -11,7 +11,6 @@ use raft_simulator::explain::story::unstyled_sentence_text;
 
 use super::*;
 use crate::app::{App, Start};
-use crate::cluster::backend::ClusterBackend;
 use crate::cluster::speed::Speed;
 use crate::input::keymap;
 use crate::state::action::{Action, DialogKind};
@@ -302,7 +301,7 @@ fn the_screen_offers_only_what_is_possible() {
         app.tick(Duration::from_millis(100));
     }
     assert_eq!(app.frame_input().view.pace, Pace::Paused);
-    let toast_text = |app: &App<ClusterBackend>| {
+    let toast_text = |app: &App| {
         app.frame_input()
             .view
             .toast

@@ -2,9 +2,9 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
-use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
+use raft_simulator::playground::{Command, CommandError, PORTION, Rewind as _, TimedCommand};
 
-use super::{Playable, REPLAY_MOST, RewindableCluster};
+use super::{REPLAY_MOST, RewindableCluster};
 
 /// A recorded run.
 #[derive(Clone, Copy, Debug)]
@@ -17,7 +17,7 @@ pub struct Recording<'a> {
     pub events: u32,
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Returns the recorded commands.
     pub fn commands(&self) -> &[TimedCommand] {
         self.timeline.commands()

@@ -1,15 +1,15 @@
 //! Comparison of two branches of a session.
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::playground::BranchId;
+use raft_simulator::playground::{BranchId, Rewind as _};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
 use crate::cluster::compare::{Comparison, Side};
 
 /// Number of requests that are kept of each branch.
 const REQUESTS_KEPT: usize = 2;
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Compares the current branch with another one at a given time. A branch that ends earlier is
     /// run up to that time.
     ///

@@ -7,14 +7,15 @@ use raft_play_files::language::{WAIT_MAX, awaited_clock_time};
 use raft_play_files::lesson::Condition;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::RunSegment;
+use raft_simulator::playground::Rewind as _;
 
 use super::play::SessionPlayerAdapter;
-use super::{Playable, RewindableCluster, Ticked};
+use super::{RewindableCluster, Ticked};
 
 /// Maximum wall time of [`RewindableCluster::finish_goal`].
 const GOAL_LIMIT: Duration = Duration::from_secs(10);
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
     /// if no event happens then.
     pub(crate) fn run_tick_capped_at_note_time(

@@ -6,18 +6,16 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::language::WaitCommand;
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
 use raft_play_files::rehearsal::{default_effect_duration, run_ahead_to_find_last_change};
-use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand};
+use raft_simulator::playground::{ClusterView, Command, CommandError, Rewind as _, TimedCommand};
 
 use super::moment_preview::with_scratch_world;
-use super::{Playable, RewindableCluster, WaitOutcome};
+use super::{RewindableCluster, WaitOutcome};
+use crate::cluster::backend::ClusterBackend;
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Runs `work` on a scratch cluster in the current state. Returns `None` if the state can't be
     /// copied.
-    fn with_lookahead_cluster<T>(
-        &mut self,
-        work: impl FnOnce(&mut LookaheadCluster<'_, W>) -> T,
-    ) -> Option<T> {
+    fn with_lookahead_cluster<T>(&mut self, work: impl FnOnce(&mut LookaheadCluster<'_>) -> T) -> Option<T> {
         let checkpoint = self.world.checkpoint()?;
         let commands = self.timeline.commands();
         with_scratch_world(&mut self.world, |world| {
@@ -101,8 +99,8 @@ impl<W: Playable> RewindableCluster<W> {
     /// does. See [`run_ahead_to_find_last_change`].
     pub(crate) fn run_until_commands_take_effect(&mut self, awaits_elections: bool) -> WaitOutcome {
         let mut has_time = self.start_wait_timer();
-        let count_requests = |cluster: &mut LookaheadCluster<'_, W>| cluster.world.request_counts();
-        let play_event = |cluster: &mut LookaheadCluster<'_, W>| {
+        let count_requests = |cluster: &mut LookaheadCluster<'_>| cluster.world.request_counts();
+        let play_event = |cluster: &mut LookaheadCluster<'_>| {
             CommandPlayer::for_event_count(1).play(cluster);
             if has_time() {
                 Ok(())
@@ -137,13 +135,13 @@ impl<W: Playable> RewindableCluster<W> {
 }
 
 /// A cluster that runs outside of any timeline.
-struct LookaheadCluster<'a, W> {
-    world: &'a mut W,
+struct LookaheadCluster<'a> {
+    world: &'a mut ClusterBackend,
     /// The commands that have led to its start. A condition such as `you crash` refers to them.
     commands: &'a [TimedCommand],
 }
 
-impl<W: Playable> PlayableCluster for LookaheadCluster<'_, W> {
+impl PlayableCluster for LookaheadCluster<'_> {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }

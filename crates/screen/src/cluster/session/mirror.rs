@@ -3,7 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{BranchId, Command, CommandError, Condition};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
 
 /// Which run the user's data folder follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub(crate) enum DataFolderSyncTarget {
     Never,
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Returns what the data folder must follow if this run is opened again at this moment.
     pub(crate) fn sync_target_after_reopening(&self) -> DataFolderSyncTarget {
         if self.is_mirrored_to_data_folder() {

@@ -4,9 +4,10 @@
 
 use raft_play_files::language::DiskOverrides;
 use raft_simulator::explain::StoryEvent;
-use raft_simulator::playground::{ClientBar, ClusterView};
+use raft_simulator::playground::{ClientBar, ClusterView, Rewind as _};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{HistoryPosition, Past};
 use crate::cluster::simulated::LostMessage;
@@ -24,7 +25,10 @@ pub(crate) struct MomentPreview {
 
 /// Runs `work` on a scratch world that can return to any checkpoint of `world`. `world` ends up
 /// unchanged. Returns `None` if there is no spare world and no checkpoint can be taken.
-pub(super) fn with_scratch_world<W: Playable, T>(world: &mut W, work: impl FnOnce(&mut W) -> T) -> Option<T> {
+pub(super) fn with_scratch_world<T>(
+    world: &mut ClusterBackend,
+    work: impl FnOnce(&mut ClusterBackend) -> T,
+) -> Option<T> {
     // Prefer a spare world. Returning to a checkpoint restores each state machine from a snapshot,
     // which a user's faulty state machine may not survive.
     if let Some(mut spare) = world.create_spare() {
@@ -38,7 +42,7 @@ pub(super) fn with_scratch_world<W: Playable, T>(world: &mut W, work: impl FnOnc
     Some(result)
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Returns the moment that the screen shows instead of the current one, if there is a preview.
     pub(crate) fn moment_preview(&self) -> Option<&MomentPreview> {
         self.moment_preview.as_deref()

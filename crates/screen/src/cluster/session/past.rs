@@ -5,18 +5,19 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::past::{PastBranch, Pose, Position};
 use raft_play_files::save::{Fingerprint, Past};
-use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
+use raft_simulator::playground::{Branch, BranchId, HostKind, Moment, Rewind as _};
 
 use super::run::WallTimeLimit;
 use super::travel::Bookmark;
-use super::{DataFolderSyncTarget, Playable, RewindableCluster};
+use super::{DataFolderSyncTarget, RewindableCluster};
+use crate::cluster::backend::{BackendCheckpoint, ClusterBackend};
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.
 const RECOVERED_EVENTS_MAX: u64 = 100_000_000;
 /// The error if the replay of a save does not lead to the saved state.
 const REPLAY_DIVERGED: &str = "here its commands lead to another state";
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Returns all branches, the bookmarks and the current moment, as a save stores them. The
     /// caller must fill in the start and the note.
     pub(crate) fn to_saved_past(&self) -> Past {
@@ -42,7 +43,7 @@ impl<W: Playable> RewindableCluster<W> {
     }
 
     /// Converts a branch for a save, without the commands that it shares with its parent.
-    fn to_saved_branch(&self, branch: &Branch<W::Checkpoint>) -> PastBranch {
+    fn to_saved_branch(&self, branch: &Branch<BackendCheckpoint>) -> PastBranch {
         let shared_command_count = branch.from().map_or(0, |(_, fork)| fork.commands);
 
         // The recorded end state is outdated if the branch has grown since. It is not needed if
@@ -126,7 +127,7 @@ impl<W: Playable> RewindableCluster<W> {
 
     /// Starts a timer. Returns a function that returns true until `longest` has passed on the wall
     /// clock, or always if the session has no limit of wall time.
-    pub(crate) fn start_wall_time_limit(&self, longest: Duration) -> impl Fn() -> bool + use<W> {
+    pub(crate) fn start_wall_time_limit(&self, longest: Duration) -> impl Fn() -> bool + use<> {
         let limit = self
             .wall_time_limit
             .map(|limit| WallTimeLimit { longest, ..limit });
@@ -208,8 +209,8 @@ impl<W: Playable> RewindableCluster<W> {
 
 /// Rebuilds a session by replaying the past of a save, a portion at a time. Meanwhile, the screen
 /// shows the stored state.
-pub(crate) struct SessionHistoryRecovery<W: Playable> {
-    session: RewindableCluster<W>,
+pub(crate) struct SessionHistoryRecovery {
+    session: RewindableCluster,
     past: Past,
     pose: Pose,
     /// The index of the branch that is being replayed.
@@ -218,9 +219,9 @@ pub(crate) struct SessionHistoryRecovery<W: Playable> {
     command_index: usize,
 }
 
-impl<W: Playable> SessionHistoryRecovery<W> {
+impl SessionHistoryRecovery {
     /// Prepares the replay. `initial_world` must be the cluster at the start of the past.
-    pub(crate) fn new(mut initial_world: W, past: Past, pose: Pose) -> Self {
+    pub(crate) fn new(mut initial_world: ClusterBackend, past: Past, pose: Pose) -> Self {
         initial_world.run_on(HostKind::Inline);
         Self {
             session: RewindableCluster::new(initial_world),
@@ -300,7 +301,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
     /// # Errors
     ///
     /// Returns how the two sessions differ, if they do. `stored` is then unchanged.
-    pub(crate) fn replace_stored_session(self, stored: &mut RewindableCluster<W>) -> Result<Past, String> {
+    pub(crate) fn replace_stored_session(self, stored: &mut RewindableCluster) -> Result<Past, String> {
         let Self {
             session: mut replayed,
             past,

@@ -3,14 +3,14 @@
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
-use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
+use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, Rewind as _, TimedCommand};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
 
 /// A session as the player sees it. A command that the timeline knows already counts as an event.
-pub(super) struct SessionPlayerAdapter<'a, W: Playable>(pub(super) &'a mut RewindableCluster<W>);
+pub(super) struct SessionPlayerAdapter<'a>(pub(super) &'a mut RewindableCluster);
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Runs the player on this session until it stops, or until `should_continue` returns false.
     /// `should_continue` is called after each step. Refused commands are skipped.
     pub(super) fn play_while(
@@ -64,7 +64,7 @@ impl<W: Playable> RewindableCluster<W> {
     }
 }
 
-impl<W: Playable> PlayableCluster for SessionPlayerAdapter<'_, W> {
+impl PlayableCluster for SessionPlayerAdapter<'_> {
     fn now(&self) -> VirtualTime {
         self.0.world.now()
     }

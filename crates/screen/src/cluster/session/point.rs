@@ -1,9 +1,9 @@
 //! Points of the timeline, to which the notes of a scene return.
 
 use raft_play_files::player::CommandPlayer;
-use raft_simulator::playground::{BranchId, Moment};
+use raft_simulator::playground::{BranchId, Moment, Rewind as _};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
 
 /// A moment of a branch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ impl TimelinePoint {
     }
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Returns the point that the session shows.
     pub(crate) fn current_point(&self) -> TimelinePoint {
         let (branch, moment) = self.current_position();

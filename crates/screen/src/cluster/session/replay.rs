@@ -10,9 +10,10 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::NarratedLine;
-use raft_simulator::playground::{Command, TimedCommand};
+use raft_simulator::playground::{Command, Rewind as _, TimedCommand};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
+use crate::cluster::backend::ClusterBackend;
 use crate::cluster::story::Story;
 
 /// Only commands within this number of trace records before a line can be left out. Five idle
@@ -22,9 +23,9 @@ const LOOKBACK_RECORDS: u64 = 20_000;
 const RECORDS_MAX: u64 = 200_000;
 
 /// Replays the run up to one line of its Story.
-pub(crate) struct Replayer<'a, W: Playable> {
-    session: &'a RewindableCluster<W>,
-    spare: W,
+pub(crate) struct Replayer<'a> {
+    session: &'a RewindableCluster,
+    spare: ClusterBackend,
     /// The time of that line.
     end: VirtualTime,
     /// The number of the branch's commands up to that line. No later command is replayed.
@@ -49,10 +50,10 @@ enum Interruption {
     OutOfBudget,
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Prepares replays of the run up to a line of the Story. Returns `None` if the cluster can't be
     /// copied, or if no recent command can be left out.
-    pub(crate) fn prepare_replays(&self, last_line: usize) -> Option<Replayer<'_, W>> {
+    pub(crate) fn prepare_replays(&self, last_line: usize) -> Option<Replayer<'_>> {
         let story = &self.story;
         let first_ordinal = story[last_line].ordinal.saturating_sub(LOOKBACK_RECORDS);
         let start = story[story.partition_point(|line| line.ordinal < first_ordinal)].at;
@@ -78,7 +79,7 @@ impl<W: Playable> RewindableCluster<W> {
     }
 }
 
-impl<'a, W: Playable> Replayer<'a, W> {
+impl<'a> Replayer<'a> {
     /// Returns the Story of the real run.
     pub(crate) const fn story(&self) -> &'a Story {
         &self.session.story
@@ -213,7 +214,7 @@ impl<'a, W: Playable> Replayer<'a, W> {
     fn advance(
         &mut self,
         visit: &mut impl FnMut(&NarratedLine) -> ControlFlow<()>,
-        execute: impl FnOnce(&mut W),
+        execute: impl FnOnce(&mut ClusterBackend),
     ) -> ControlFlow<Interruption> {
         if self.remaining_records == 0 {
             return ControlFlow::Break(Interruption::OutOfBudget);

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
-use raft_simulator::playground::Timeline;
+use raft_simulator::playground::{Rewind as _, Timeline};
 
-use super::{LiveClusterState, Playable, RewindableCluster};
+use super::{LiveClusterState, RewindableCluster};
 use crate::cluster::clock::Clock;
 use crate::cluster::speed::{self, Rate, Speed};
 
@@ -67,7 +67,7 @@ pub enum Ticked {
     End,
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Advances virtual time by the amount that corresponds to the wall time `wall` at this speed.
     pub fn tick(&mut self, wall: Duration, speed: Speed) -> Ticked {
         self.search = None;

@@ -5,15 +5,15 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::default_effect_duration;
-use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
+use raft_simulator::playground::{ClusterView, NodeView, Place, Rewind as _, RoleView, Whereabouts};
 
-use super::{Playable, RewindableCluster, WaitOutcome};
+use super::{RewindableCluster, WaitOutcome};
 use crate::cluster::speed::is_routine;
 
 /// Maximum virtual time. A workload never settles, and neither does a minority without a leader.
 const SETTLING_MAX: Duration = Duration::from_secs(2);
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Lets time run until something has happened, and a round of heartbeats has then passed without any
     /// news. Stops early at a violation, and when the current note is over.
     pub(crate) fn run_until_settled(&mut self, follows_command: bool) -> WaitOutcome {

@@ -9,7 +9,7 @@ use crate::cluster::speed::{Rate, Speed};
 use crate::testing::new_world;
 
 /// Returns a session whose only server is down, and that has a command with one line at each of these times.
-fn session_with_events_at(due_micros: &[u64]) -> RewindableCluster<ClusterBackend> {
+fn session_with_events_at(due_micros: &[u64]) -> RewindableCluster {
     let ClusterBackend::Simulated(mut world) = new_world(1, 1) else {
         unreachable!();
     };

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::explain::story::{NarratedLine, StoryHistory};
-use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
+use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, Rewind as _, TimedCommand, Weight};
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
+use crate::cluster::backend::BackendCheckpoint;
 use crate::cluster::position::{BranchRow, HistoryPosition, Past};
 
 /// The result of an undo.
@@ -97,7 +98,7 @@ impl TimeTravelHistory {
     }
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Returns the current position in time.
     pub fn history_position(&self) -> &HistoryPosition {
         &self.history_position
@@ -461,7 +462,7 @@ impl<W: Playable> RewindableCluster<W> {
     }
 
     /// Returns to a stored position, also on another branch. Returns false if that fails.
-    pub(super) fn return_to_point(&mut self, point: &ReturnPoint<W::Checkpoint>) -> bool {
+    pub(super) fn return_to_point(&mut self, point: &ReturnPoint<BackendCheckpoint>) -> bool {
         self.jump_and_swap_story(point.branch(), |session| {
             session.timeline.return_to_point(&mut session.world, point)
         })

@@ -8,7 +8,7 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::{RehearsalError, explain_unmet_condition};
 use raft_simulator::playground::Moment;
 
-use super::{Playable, RewindableCluster};
+use super::RewindableCluster;
 
 /// Maximum wall time of one wait.
 const WALL_MAX: Duration = Duration::from_secs(10);
@@ -35,12 +35,13 @@ pub(crate) struct RunningWait<'a> {
     has_time: Box<dyn FnMut() -> bool + 'a>,
 }
 
-impl<W: Playable> RewindableCluster<W> {
+impl RewindableCluster {
     /// Begins an `until` or `wait` command. `leader` is the latest leader, which may be down by now.
-    pub(crate) fn begin_wait<'a>(&mut self, wait: &'a WaitCommand, leader: Option<NodeId>) -> RunningWait<'a>
-    where
-        W: 'a,
-    {
+    pub(crate) fn begin_wait<'a>(
+        &mut self,
+        wait: &'a WaitCommand,
+        leader: Option<NodeId>,
+    ) -> RunningWait<'a> {
         self.go_on();
         self.fork_if_undone();
         self.clear_cursor();
@@ -114,7 +115,7 @@ impl<W: Playable> RewindableCluster<W> {
 
     /// Starts the wall-time limit of a wait. Returns a function that returns false when the wait
     /// has taken too long, or when the user has stopped it.
-    pub(crate) fn start_wait_timer(&self) -> impl FnMut() -> bool + use<W> {
+    pub(crate) fn start_wait_timer(&self) -> impl FnMut() -> bool + use<> {
         let has_time = self.start_wall_time_limit(WALL_MAX);
         let mut work = self.start_progress_tracker("waiting");
         move || has_time() && work.goes_on(VirtualTime::default())

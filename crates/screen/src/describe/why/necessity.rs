@@ -17,7 +17,7 @@ use raft_simulator::explain::{FaultKind, RequestContent, StoryEvent, StoryLineId
 use super::RowExplanation;
 use super::chain::id_of_line;
 use super::outcome::{Outcome, Recurrence};
-use crate::cluster::session::{Playable, RewindableCluster};
+use crate::cluster::session::RewindableCluster;
 use crate::cluster::story::Story;
 
 /// Maximum number of rows whose commands are left out. Each takes up to three replays.
@@ -56,7 +56,7 @@ struct Candidate {
 impl ReplayFindings {
     /// Judges the latest commands before the outcome that `draft` explains. Judges none if the row
     /// has no such outcome, or if the run can't be replayed.
-    pub(super) fn from_replays<W: Playable>(session: &RewindableCluster<W>, draft: &RowExplanation) -> Self {
+    pub(super) fn from_replays(session: &RewindableCluster, draft: &RowExplanation) -> Self {
         let mut findings = Self::default();
         let Some(outcome) = Outcome::from_explanation(session.story(), draft) else {
             return findings;

@@ -17,7 +17,7 @@ use super::RowExplanation;
 use super::chain::is_command;
 use super::entries::find_append_of_entry;
 use super::subject::election_wins_before;
-use crate::cluster::session::{Playable, Replayer};
+use crate::cluster::session::Replayer;
 use crate::cluster::story::Story;
 
 /// An outcome can come this much earlier or later in a replay.
@@ -108,9 +108,9 @@ impl Outcome {
     }
 
     /// Replays the run without the commands at `omitted_lines`, and looks for this outcome.
-    pub(super) fn find_in_replay<W: Playable>(
+    pub(super) fn find_in_replay(
         &self,
-        replayer: &mut Replayer<'_, W>,
+        replayer: &mut Replayer<'_>,
         omitted_lines: &BTreeSet<usize>,
     ) -> Recurrence {
         let story = replayer.story();

@@ -16,7 +16,7 @@ use super::*;
 use crate::cluster::backend::ClusterBackend;
 use crate::cluster::simulated::NarratedWorld;
 
-type LevelSession = RewindableCluster<ClusterBackend>;
+type LevelSession = RewindableCluster;
 
 /// Returns the chapter of each level, and its setup with the rule off.
 fn load_all_levels() -> Vec<(Chapter, LevelSetup)> {

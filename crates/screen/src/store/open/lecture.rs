@@ -8,7 +8,6 @@ use raft_play_files::teaching::slides::{
 };
 
 use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
-use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
 use crate::store::files::{ClusterSource, OpenedCluster, ScreenFiles};
@@ -29,9 +28,9 @@ pub(crate) struct PreparedLecture {
 
 /// Opens the cluster of the part at index `part`. If one of its first `played_count` slides restarts
 /// the part, the latest such start is opened.
-pub(crate) fn open_cluster_of_lecture_part<W: Playable>(
+pub(crate) fn open_cluster_of_lecture_part(
     source: &impl LectureClusterOpener,
-    files: &mut dyn ScreenFiles<W>,
+    files: &mut dyn ScreenFiles,
     parts: &[LecturePart],
     (part, played_count): (usize, usize),
 ) -> Result<OpenedCluster, FileError> {
@@ -49,7 +48,7 @@ pub(crate) fn open_cluster_of_lecture_part<W: Playable>(
     Ok(opened)
 }
 
-impl<W: Playable> dyn ScreenFiles<W> + '_ {
+impl dyn ScreenFiles + '_ {
     /// Opens a lecture that is a list of scenes. `first_slide` is the scene number and the note number
     /// to start at.
     pub(crate) fn open_scene_list_as_lecture(

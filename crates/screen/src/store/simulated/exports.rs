@@ -19,14 +19,14 @@ use raft_simulator::playground::HostKind;
 
 use super::{SimulatedFiles, Store, recording_to_script};
 use crate::cluster::backend::ClusterBackend;
-use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, RewindableCluster};
+use crate::cluster::session::{REPLAY_MOST, Recording, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
 use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
 use crate::store::host::{check_replaceable, write_new_export};
 
-impl<S: Store> ExportFiles<ClusterBackend> for SimulatedFiles<S> {
+impl<S: Store> ExportFiles for SimulatedFiles<S> {
     fn share_run(&mut self, world: &mut ClusterBackend, pose: Pose) -> Option<String> {
         let world = world.as_simulated()?;
         if self.runs_user_programs() {

@@ -14,7 +14,6 @@ use raft_simulator::playground::{Settings, Simulation, WorldError, WorldOptions,
 
 use super::runs::continued;
 use super::{Homework, SimulatedFiles, Store};
-use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cluster};
 use crate::store::error::{FileError, TaskActionError};

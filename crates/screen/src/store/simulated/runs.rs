@@ -5,7 +5,6 @@ use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 
 use super::{Homework, SimulatedFiles, Store};
-use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::error::FileError;
 

@@ -22,7 +22,7 @@ use super::homework::build_task_notes;
 use super::{Homework, SimulatedFiles, Store, recording_to_script};
 use crate::cluster::backend::ClusterBackend;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::{Playable as _, Recording};
+use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
@@ -33,7 +33,7 @@ use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_
 use crate::store::markdown;
 use crate::store::preview::format_preview;
 
-impl<S: Store> SaveFiles<ClusterBackend> for SimulatedFiles<S> {
+impl<S: Store> SaveFiles for SimulatedFiles<S> {
     fn state_machine_vtable(&self) -> &'static MachineVtable {
         Self::machine_vtable(self)
     }

@@ -12,14 +12,13 @@ use raft_simulator::playground::Command;
 use super::homework::build_task_notes;
 use super::*;
 use crate::app::{App, Start};
-use crate::cluster::backend::ClusterBackend;
 use crate::cluster::speed::Speed;
 use crate::state::action::Action;
 use crate::state::opening::Opening;
 use crate::state::overlay::{Overlay, TaskProgress};
 use crate::state::view::Pace;
 
-type Screen = App<ClusterBackend>;
+type Screen = App;
 
 /// A student's folder, with the automatic saves in another one.
 struct Home(tempfile::TempDir);

@@ -154,7 +154,7 @@ fn first_steps_end_when_a_rule_is_broken() {
     assert!(!keyboard.app.has_first_steps());
 }
 
-impl<W: Playable> App<W> {
+impl App {
     /// Replaces the notes, as if a save with these steps was opened.
     fn show_steps(&mut self, steps: Vec<SceneNote>) {
         self.navigator.activity = UserActivity::default();

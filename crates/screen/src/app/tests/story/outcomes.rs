@@ -17,10 +17,10 @@ use raft_simulator::playground::{
     BarEnd, ClusterView, Command, Condition, NodeView, Rewind as _, RoleView, TimedCommand,
 };
 
-use crate::cluster::session::Playable as _;
+use crate::cluster::backend::ClusterBackend;
 use crate::describe::signs::{LifelineSign, RowLifelineSigns};
 use crate::state::action::Action;
-use crate::testing::{Keyboard, TestWorld, new_world};
+use crate::testing::{Keyboard, new_world};
 
 /// Enters 60 random commands at random times, and returns those that the session has recorded.
 fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
@@ -96,7 +96,7 @@ fn live_servers(cluster: &ClusterView) -> Vec<LiveServer> {
 
 /// Compares the Story with the cluster after each event of a run.
 struct StoryChecker {
-    world: TestWorld,
+    world: ClusterBackend,
     history: StoryHistory,
     /// The rows after the last event.
     rows: Vec<RowContent>,

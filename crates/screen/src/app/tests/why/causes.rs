@@ -14,7 +14,6 @@ use raft_simulator::playground::{
 };
 
 use crate::app::tests::story::outcomes::actions::action;
-use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
 use crate::describe::why::RowExplanation;
 use crate::state::action::Action;

@@ -17,7 +17,6 @@ use raft_simulator::playground::{
 };
 
 use crate::app::tests::{propose_command, story_row_texts};
-use crate::cluster::session::Playable as _;
 use crate::describe::why::RowExplanation;
 use crate::state::action::Action;
 use crate::testing::Keyboard;

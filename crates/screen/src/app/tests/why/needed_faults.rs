@@ -21,11 +21,10 @@ use raft_simulator::playground::{
 
 use crate::app::tests::{format_explanation, run_script};
 use crate::cluster::backend::ClusterBackend;
-use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::cluster::story::Story;
 use crate::describe::why::RowExplanation;
-use crate::testing::{Keyboard, TestWorld};
+use crate::testing::Keyboard;
 
 /// How long a run goes on after its last command.
 const AFTERMATH: Duration = Duration::from_secs(1);
@@ -170,7 +169,7 @@ impl Run {
 }
 
 /// Like `run_into`, but does not stop at a violation.
-fn run_past_violations(world: &mut TestWorld, time: VirtualTime, event_count: u32) {
+fn run_past_violations(world: &mut ClusterBackend, time: VirtualTime, event_count: u32) {
     world.run_into(time, event_count);
     while world.is_halted() {
         world.go_on();

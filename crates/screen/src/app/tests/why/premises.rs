@@ -7,7 +7,7 @@ use crate::app::windows::why;
 use crate::cluster::session::RewindableCluster;
 use crate::describe::why::premises::DISK_ASSUMPTION;
 use crate::describe::why::stale::ReadRisk;
-use crate::testing::{Keyboard, TestWorld};
+use crate::testing::Keyboard;
 
 /// S3 misses x=2, and wins with the vote of S1, which has lost it.
 const LOST_COPY: &str = "x=1; wait 100ms; crash 3; x=2; wait 100ms; crash 2; wipe 1; restart 3; wait 2s";
@@ -224,7 +224,7 @@ fn a_tie_names_the_two_servers_with_equal_timeouts() {
 fn a_command_from_long_ago_is_not_replayed() {
     let keyboard = play(5, "crash 1; wait 1s; crash leader; wait 1s");
     let session = &keyboard.app.workspace.session;
-    let count_omissible = |session: &RewindableCluster<TestWorld>| {
+    let count_omissible = |session: &RewindableCluster| {
         let replayer = session.prepare_replays(session.story().len() - 1).unwrap();
         replayer.omissible_lines().count()
     };
