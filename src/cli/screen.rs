@@ -14,7 +14,6 @@ use raft_play_files::save::{BYTES_MAX, SaveFolders, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::app::line_runner::run_startup_lines;
-use raft_play_screen::app::start::new_observer_app;
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::speed::{Speed, parse_speed};
@@ -25,10 +24,9 @@ use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Exit;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{self, ThemeName};
+use raft_play_screen::store::files::ScreenFiles;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::observed::ObservedFiles;
 use raft_play_screen::store::open::OpenError;
-use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource as _};
 use tempfile::TempDir;
 
@@ -86,11 +84,11 @@ pub(super) fn show_real_cluster(
     keymap::install(config.keys);
 
     let recording_end = world.known_until();
-    let files = ObservedFiles {
-        store: start::open_save_folders(MachineVtable::key_value(), BYTES_MAX >> 20),
+    let files = ScreenFiles::for_real_cluster(
+        start::open_save_folders(MachineVtable::key_value(), BYTES_MAX >> 20),
         farewell,
-    };
-    let mut app = new_observer_app(world, files, start_options);
+    );
+    let mut app = App::from_open_cluster(world.into(), files, start_options);
     warn_about_wide_symbols(&mut app);
 
     // A recording is played to its end once, so that the user can go to any moment.
@@ -400,14 +398,14 @@ fn build_simulated_files(
     args: &ScreenArgs,
     save_folders: SaveFolders,
     replayed: Option<&ReplayedCluster>,
-) -> SimulatedFiles<SaveFolders> {
-    SimulatedFiles {
+) -> ScreenFiles {
+    ScreenFiles {
         student: args.student.clone(),
         programs: match replayed {
             Some(replayed) => Some(Arc::clone(&replayed.source)),
             None => programs_with_time_travel(&args.programs).into_source(),
         },
-        ..SimulatedFiles::blank(save_folders, HostKind::Threads)
+        ..ScreenFiles::blank(save_folders, HostKind::Threads)
     }
 }
 

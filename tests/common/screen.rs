@@ -11,7 +11,7 @@ use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::SimulatedFiles;
+use raft_play_screen::store::files::ScreenFiles;
 
 use super::learner::Learner;
 
@@ -42,9 +42,9 @@ impl Learner {
         let save_folders =
             SaveFolders::new(folder, Some(folder.join("raft-play/last.ron"))).with_own_speaker_notes_file();
         let history = Arc::new(save_folders.clone());
-        let files = SimulatedFiles {
+        let files = ScreenFiles {
             student: Some("student-1".to_owned()),
-            ..SimulatedFiles::blank(save_folders, HostKind::Inline)
+            ..ScreenFiles::blank(save_folders, HostKind::Inline)
         };
         let start = Start {
             is_paused: true,

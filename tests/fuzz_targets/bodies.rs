@@ -18,7 +18,7 @@ use raft_play_screen::app::{App, Start};
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::SimulatedFiles;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Identity, Wal, WalOptions};
 use raft_server::wire::{Decoder, Hello, Limits, PROTOCOL_VERSION, Versions};
@@ -257,7 +257,7 @@ pub fn text_on_screen(data: &[u8]) {
     let run = save::parse(&save, "text").expect("the field accepts any text");
 
     // Nothing is saved, so the folder stays as it is.
-    let files = SimulatedFiles::blank(SaveFolders::new(".", None), HostKind::Inline);
+    let files = ScreenFiles::blank(SaveFolders::new(".", None), HostKind::Inline);
     let opening = Opening::Run(Box::new(run.into()));
     let mut app = App::showing(opening, files, None, None, Start::default()).expect("parsing has tried it");
     app.update(Action::Do(Command::Propose { to: None, command }));

@@ -21,8 +21,8 @@ use raft_play_screen::hosts::event_loop::{ScreenOptions, play};
 use raft_play_screen::hosts::terminal::Mouse;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::host::StoreError;
-use raft_play_screen::store::simulated::{SimulatedFiles, Store};
+use raft_play_screen::store::files::ScreenFiles;
+use raft_play_screen::store::host::{Store, StoreError};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
 
@@ -525,7 +525,7 @@ pub fn code_after_closing_the_window(home: &TempDir, arguments: &[&str], text: &
 
 /// Runs the real event loop with a store that panics.
 pub fn play_until_panic() {
-    let files = SimulatedFiles::blank(Collapsing, HostKind::Threads);
+    let files = ScreenFiles::blank(Collapsing, HostKind::Threads);
     let start = Start {
         is_paused: true,
         ..Start::default()

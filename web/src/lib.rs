@@ -78,8 +78,8 @@ use raft_play_screen::state::action::{Action, Place, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
 use raft_play_screen::store::begin::cluster_at;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::{HostKind, MachineVtable};
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
@@ -232,9 +232,9 @@ impl Lab {
         };
 
         // Create the app.
-        let files = SimulatedFiles {
+        let files = ScreenFiles {
             student: options.student.filter(|name| check_student(name).is_ok()),
-            ..SimulatedFiles::blank(store, HostKind::Inline)
+            ..ScreenFiles::blank(store, HostKind::Inline)
         };
         let start = Start {
             host: Host::Page,

@@ -34,7 +34,7 @@ pub fn restore_save(row_name: &str, text: &str) -> Result<(), String> {
 mod tests {
     use raft_play_files::save::Overwrite;
     use raft_play_screen::cluster::progress::Watcher;
-    use raft_play_screen::store::simulated::Store as _;
+    use raft_play_screen::store::host::Store as _;
 
     use super::*;
     use crate::store::BrowserStore;

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use raft_play_files::teaching::slides::SlideAddress;
 use raft_play_screen::app::handout::handout;
-use raft_play_screen::store::simulated::SimulatedFiles;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_simulator::playground::HostKind;
 use wasm_bindgen::prelude::*;
 
@@ -26,7 +26,7 @@ pub fn printable(lab: &Lab, page_url: &str) -> Result<String, String> {
         uploads: Rc::clone(&lab.uploads),
         ..BrowserStore::default()
     };
-    let files = SimulatedFiles::blank(store, HostKind::Inline);
+    let files = ScreenFiles::blank(store, HostKind::Inline);
 
     let document = handout(lecture, files, page_url).map_err(|error| error.to_string())?;
     Ok(document.page())

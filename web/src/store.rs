@@ -18,8 +18,7 @@ use raft_play_files::teaching::slides::{PictureError, data_in, is_markdown_lectu
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::host::StoreError;
-use raft_play_screen::store::simulated::Store;
+use raft_play_screen::store::host::{Store, StoreError};
 use raft_simulator::playground::MachineVtable;
 
 use crate::{PageActionRequest, browser};

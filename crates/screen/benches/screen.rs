@@ -17,7 +17,7 @@ use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::SimulatedFiles;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -87,7 +87,7 @@ fn measure_lecture_opening() {
         std::fs::write(&path, lecture).expect("it can be written");
 
         let time_opening = |_| {
-            let files = SimulatedFiles::blank(SaveFolders::new(folder.path(), None), HostKind::Threads);
+            let files = ScreenFiles::blank(SaveFolders::new(folder.path(), None), HostKind::Threads);
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
@@ -233,7 +233,7 @@ fn read_resident_memory() -> Option<u64> {
 
 fn start_app() -> App {
     // The benchmark saves nothing, so the folder stays as it is.
-    let files = SimulatedFiles::blank(SaveFolders::new(".", None), HostKind::Threads);
+    let files = ScreenFiles::blank(SaveFolders::new(".", None), HostKind::Threads);
     let start = Start {
         speed: Some(NORMAL_SPEED),
         ..Start::default()

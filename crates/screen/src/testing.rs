@@ -18,7 +18,7 @@ use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::action::{Action, Place, Size};
 use crate::state::opening::Opening;
 use crate::state::view::Overlay;
-use crate::store::simulated::SimulatedFiles;
+use crate::store::files::ScreenFiles;
 
 /// Wall-clock time between two frames.
 const FRAME_MILLIS: u64 = 33;
@@ -68,7 +68,7 @@ impl Keyboard {
         let history = Arc::new(store.clone());
         let app = App::showing(
             opening,
-            SimulatedFiles::blank(store.clone(), HostKind::Inline),
+            ScreenFiles::blank(store.clone(), HostKind::Inline),
             Some(history),
             None,
             start,

@@ -50,7 +50,7 @@ pub(crate) struct Workspace {
     /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
     pub(crate) is_laid_out_by_host: bool,
 
-    pub(crate) files: Box<dyn ScreenFiles>,
+    pub(crate) files: ScreenFiles,
     pub(crate) autosave: AutosaveState,
     pub(crate) background_save: Option<BackgroundSave>,
     pub(crate) host_output: PendingHostOutput,
@@ -58,7 +58,7 @@ pub(crate) struct Workspace {
 
 impl Workspace {
     /// Creates a workspace whose current state counts as saved.
-    pub(crate) fn new(session: RewindableCluster, view: View, files: Box<dyn ScreenFiles>) -> Self {
+    pub(crate) fn new(session: RewindableCluster, view: View, files: ScreenFiles) -> Self {
         let mut workspace = Self {
             session,
             recovery: None,

@@ -15,8 +15,8 @@ use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::host::StoreError;
-use raft_play_screen::store::simulated::{SimulatedFiles, Store};
+use raft_play_screen::store::files::ScreenFiles;
+use raft_play_screen::store::host::{Store, StoreError};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
 
@@ -133,7 +133,7 @@ fn start_lecture(lecture: &str) -> (Learner, SceneStore) {
 /// Starts the lecture at `from`: the number of a scene and the number of a note, both from 1.
 fn start_lecture_at(lecture: &str, from: (usize, usize)) -> Result<(Learner, SceneStore), String> {
     let store = SceneStore::default();
-    let files = SimulatedFiles::blank(store.clone(), HostKind::Inline);
+    let files = ScreenFiles::blank(store.clone(), HostKind::Inline);
     let start = Start {
         // Faster than in a real lecture. The run must not depend on the speed.
         speed: Some(Speed::Times {

@@ -13,7 +13,7 @@ use raft_play_screen::app::handout::handout;
 use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::export::handout::LectureHandout;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::SimulatedFiles;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::HostKind;
 
@@ -138,7 +138,7 @@ impl<'a> SlideExport<'a> {
         } = self;
         let handout = handout(
             opening,
-            SimulatedFiles::blank(save_store, HostKind::Inline),
+            ScreenFiles::blank(save_store, HostKind::Inline),
             page_url,
         )
         .map_err(|error| CliError::Usage(error.to_string()))?;

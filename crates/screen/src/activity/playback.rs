@@ -532,12 +532,8 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     ) -> Result<(), String> {
         cx.save_before_opening()?;
         let closed_work = cx.capture_work_being_closed();
-        let opened = open_cluster_of_lecture_part(
-            &self.source,
-            cx.files.as_mut(),
-            &self.scenes,
-            (scene, played_count),
-        )?;
+        let opened =
+            open_cluster_of_lecture_part(&self.source, &mut cx.files, &self.scenes, (scene, played_count))?;
 
         // The audience keeps seeing the same note.
         let notes = std::mem::take(&mut cx.view.notes);

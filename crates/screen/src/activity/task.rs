@@ -1,4 +1,4 @@
-//! The user solves a task. The solution is not stored here, but in `TaskFiles`.
+//! The user solves a task. The solution is not stored here, but in `ScreenFiles`.
 
 use std::time::Duration;
 

@@ -11,9 +11,10 @@ use crate::export::handout::{LectureHandout, SlideLinkBase};
 use crate::state::frame::FrameInput;
 use crate::state::opening::Opening;
 use crate::state::view::ThemeName;
+use crate::store::files::ScreenFiles;
+use crate::store::host::Store;
 use crate::store::open::lecture::PreparedLecture;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
-use crate::store::simulated::{SimulatedFiles, Store};
 
 /// Builds the handout of a lecture by playing all its slides without a screen.
 ///
@@ -22,11 +23,7 @@ use crate::store::simulated::{SimulatedFiles, Store};
 /// # Errors
 ///
 /// Fails if `opening` can't be opened, or is not a lecture.
-pub fn handout<S: Store + 'static>(
-    opening: Opening,
-    files: SimulatedFiles<S>,
-    page_url: &str,
-) -> Result<LectureHandout, OpenError> {
+pub fn handout(opening: Opening, files: ScreenFiles, page_url: &str) -> Result<LectureHandout, OpenError> {
     // An application always has a cluster. This one-server placeholder is replaced by the lecture.
     let placeholder = Opening::New(Some(1), Some(1));
     let start = Start {

@@ -29,7 +29,6 @@ use crate::store::files::{OpenedCluster, ScreenFiles};
 use crate::store::history::Slots;
 use crate::store::markdown::apply_view_command;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
-use crate::store::simulated::{SimulatedFiles, Store};
 use crate::workspace::Workspace;
 
 impl App {
@@ -40,9 +39,9 @@ impl App {
     /// # Errors
     ///
     /// Fails if `opening` or `data_dir` can't be opened.
-    pub fn showing<S: Store + 'static>(
+    pub fn showing(
         opening: Opening,
-        files: SimulatedFiles<S>,
+        mut files: ScreenFiles,
         history: Option<Arc<dyn Slots>>,
         data_dir: Option<ClusterDataFolder>,
         mut start: Start,
@@ -52,7 +51,7 @@ impl App {
             .and_then(|slots| find_autosave_hash(&opening, slots));
         let data_folder = data_dir.as_ref().map(|folder| folder.path.clone());
 
-        let (mut files, resolved) = open_first_cluster(opening, files, data_dir)?;
+        let resolved = open_first_cluster(opening, &mut files, data_dir)?;
         let ResolvedOpenRequest {
             opened,
             opening,
@@ -113,15 +112,9 @@ impl App {
             .mirror_to_temporary(folder)
             .map_err(|error| error.to_string())
     }
-}
 
-impl App {
-    /// Creates an application for a cluster that is open already.
-    pub(crate) fn from_open_cluster(
-        world: ClusterBackend,
-        files: Box<dyn ScreenFiles>,
-        start: Start,
-    ) -> Self {
+    /// Creates an application for a cluster that is open already, such as a real one.
+    pub fn from_open_cluster(world: ClusterBackend, files: ScreenFiles, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
         let cx = &mut app.workspace;
         app.navigator.begin_free_play_or_task(cx, None);
@@ -130,7 +123,7 @@ impl App {
     }
 
     /// Creates an application that shows `world`. The caller must then begin an activity.
-    fn new_without_activity(world: ClusterBackend, files: Box<dyn ScreenFiles>, start: Start) -> Self {
+    fn new_without_activity(world: ClusterBackend, files: ScreenFiles, start: Start) -> Self {
         let mut session = RewindableCluster::new(world);
         session.end_at(files.task_end_time());
 
@@ -226,21 +219,20 @@ impl App {
     }
 }
 
-/// The application's files, and the first cluster that was opened with them.
-type FirstCluster = (Box<dyn ScreenFiles>, ResolvedOpenRequest);
-
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
-fn open_first_cluster<S: Store + 'static>(
+fn open_first_cluster(
     opening: Opening,
-    mut files: SimulatedFiles<S>,
+    files: &mut ScreenFiles,
     data_dir: Option<ClusterDataFolder>,
-) -> Result<FirstCluster, OpenError> {
+) -> Result<ResolvedOpenRequest, OpenError> {
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| files.store.seed());
         let opened = files.open_or_create_cluster_in_folder(folder.clone(), nodes, seed)?;
-        let resolved = ResolvedOpenRequest::for_play(opened, Opening::New(nodes, Some(seed)));
-        return Ok((Box::new(files), resolved));
+        return Ok(ResolvedOpenRequest::for_play(
+            opened,
+            Opening::New(nodes, Some(seed)),
+        ));
     }
 
     // A quiz without a plan gets its seed from the store.
@@ -251,20 +243,9 @@ fn open_first_cluster<S: Store + 'static>(
         opening => opening,
     };
 
-    let mut files: Box<dyn ScreenFiles> = Box::new(files);
     let mut resolved = files.open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;
     }
-    Ok((files, resolved))
-}
-
-/// Creates an application that shows a real cluster, or the recording of one.
-#[cfg(feature = "terminal")]
-pub fn new_observer_app<S: Store + 'static>(
-    world: crate::cluster::observed::ObservedWorld,
-    files: crate::store::observed::ObservedFiles<S>,
-    start: Start,
-) -> App {
-    App::from_open_cluster(world.into(), Box::new(files), start)
+    Ok(resolved)
 }

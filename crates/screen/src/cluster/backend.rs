@@ -178,14 +178,6 @@ impl ClusterBackend {
         }
     }
 
-    /// Sets the labels of the typed logs. Later story lines use the server names in them.
-    pub(crate) fn set_labels(&mut self, labels: Option<LogTableLabels>) {
-        match self {
-            Self::Simulated(world) => world.set_labels(labels),
-            Self::Observed(_) => {}
-        }
-    }
-
     /// Returns a cluster without files, which can return to the checkpoints of this one.
     pub(crate) fn create_spare(&self) -> Option<Self> {
         match self {

@@ -13,9 +13,7 @@ use raft_simulator::playground::{HostKind, MachineVtable, Program, Settings, Sim
 
 use super::error::FileError;
 use super::files::OpenedCluster;
-use super::open::{DEFAULT_NODE_COUNT, OpenError};
-use super::simulated::SimulatedFiles;
-use crate::cluster::progress::Watcher;
+use super::open::OpenError;
 use crate::cluster::simulated::NarratedWorld;
 
 /// A data folder, and the settings of its cluster that the servers' files don't record.
@@ -35,27 +33,6 @@ impl From<PathBuf> for ClusterDataFolder {
             path,
             rules: Settings::default().rules,
             labels: None,
-        }
-    }
-}
-
-impl<S> SimulatedFiles<S> {
-    /// Returns the files of a screen on which nothing is open yet.
-    pub fn blank(store: S, host: HostKind) -> Self {
-        SimulatedFiles {
-            store,
-            host,
-            title: None,
-            notes: Vec::new(),
-            headless: String::new(),
-            task: None,
-            student: None,
-            begun: Begun::Fresh {
-                nodes: DEFAULT_NODE_COUNT,
-                seed: 0,
-            },
-            programs: None,
-            watcher: Watcher::default(),
         }
     }
 }

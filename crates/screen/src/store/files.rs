@@ -1,292 +1,167 @@
-//! The application's only interface to files: [`SaveFiles`], [`TaskFiles`] and [`ExportFiles`].
-//!
-//! `SimulatedFiles` implements all methods, for simulated clusters. The defaults are for real clusters, which
-//! have no tasks, no past and no automatic saves.
+//! The application's only interface to files. The host only stores them, see [`Store`].
 //!
 //! A save is more than a cluster. Before saving, the application attaches the commands so far to the
-//! cluster, as its [`Past`]. It passes the state of the screen as a [`Pose`].
+//! cluster, as its [`Past`](raft_play_files::save::Past). It passes the state of the screen as a [`Pose`].
+//!
+//! A real cluster has no tasks, no past and no automatic saves. Only a simulated one can become a
+//! [`SavedRun`], so watching real servers never replaces the user's work.
 
-use std::path::PathBuf;
+mod automatic;
+mod exports;
+mod homework;
+mod opening;
+#[cfg(feature = "terminal")]
+mod recording;
+pub mod runs;
+mod saves;
+mod tasks;
 
-use raft_consensus::Rule;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use raft_consensus::types::VirtualTime;
-use raft_play_files::language::LineReading;
 use raft_play_files::language::typed_logs::LogTableLabels;
-use raft_play_files::lesson::{CommandKind, SceneNote};
-use raft_play_files::save::folders::outputs::WrittenOutput;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::past::Pose;
+use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::{Fingerprint, Overwrite, Past, Save, SavedRun};
+use raft_play_files::save::{Save, SavedRun};
 use raft_play_files::teaching::homework::TaskText;
-use raft_play_files::teaching::homework::permit::AttemptedCommands;
-use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
-use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture, ExportedLecture};
-use raft_simulator::playground::{MachineVtable, TimedCommand};
+use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource, TRACE_VERSION, TimedCommand};
 
-use super::error::{FileError, TaskActionError, UnsupportedError};
-use crate::cluster::backend::ClusterBackend;
+pub use self::homework::Homework;
+use super::begin::{create_cluster_at_start, format_start_arguments};
+use super::error::FileError;
+use super::host::Store;
+use super::open::DEFAULT_NODE_COUNT;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-use crate::describe::command_prefix::CommandPrefix;
-use crate::export::animation::Shot;
-use crate::state::assignment::Assignment;
-use crate::state::opening::Opening;
-use crate::state::overlay::TaskProgress;
 use crate::state::slide::ShownSlide;
-use crate::state::view::OpenRow;
 
-/// All files of a screen that shows clusters of the type `W`.
-pub(crate) trait ScreenFiles: SaveFiles + TaskFiles + ExportFiles {}
+/// Opens, saves and exports clusters. Remembers where the current cluster came from.
+pub struct ScreenFiles {
+    /// Stores the files.
+    pub store: Box<dyn Store>,
+    /// How the servers of opened saves are run.
+    pub host: HostKind,
+    /// The title of the cluster. It is written to the cluster's saves.
+    pub title: Option<String>,
+    /// The notes of the cluster. They are written to the cluster's saves.
+    pub notes: Vec<SceneNote>,
+    /// The command that runs the same cluster from its beginning without a screen. Scripts contain
+    /// it in a comment.
+    pub headless: String,
+    /// The current task.
+    pub task: Option<Homework>,
+    /// The user's name. Tasks that are opened get a variant for it.
+    pub student: Option<String>,
+    /// The starting point of the run.
+    pub begun: Begun,
+    /// The user's programs, if there are any. They run in new clusters, but never in saves.
+    pub programs: Option<Arc<dyn ProgramSource>>,
+    /// Reports the progress of long work and can stop it.
+    pub watcher: Watcher,
+    /// If the screen shows a real cluster, the message to print when the user quits.
+    pub real_cluster_farewell: Option<String>,
+}
 
-impl<F: SaveFiles + TaskFiles + ExportFiles> ScreenFiles for F {}
+fn recording_to_script(recording: Recording<'_>) -> Script {
+    Script {
+        trace: Some(TRACE_VERSION),
+        until: Some(recording.until),
+        after: Some(recording.events),
+        commands: recording.commands.to_vec(),
+        ..Script::default()
+    }
+}
 
-/// Opens clusters, and saves the user's work. Remembers where the current cluster came from.
-pub(crate) trait SaveFiles {
+impl ScreenFiles {
+    /// Returns the files of a screen on which nothing is open yet.
+    pub fn blank(store: impl Store + 'static, host: HostKind) -> Self {
+        Self {
+            store: Box::new(store),
+            host,
+            title: None,
+            notes: Vec::new(),
+            headless: String::new(),
+            task: None,
+            student: None,
+            begun: Begun::Fresh {
+                nodes: DEFAULT_NODE_COUNT,
+                seed: 0,
+            },
+            programs: None,
+            watcher: Watcher::default(),
+            real_cluster_farewell: None,
+        }
+    }
+
+    /// Returns the files of a screen that shows real servers, or a recording of them. Saving writes a
+    /// recording, and nothing can be opened. `farewell` is printed when the user quits.
+    pub fn for_real_cluster(store: impl Store + 'static, farewell: String) -> Self {
+        Self {
+            real_cluster_farewell: Some(farewell),
+            ..Self::blank(store, HostKind::Inline)
+        }
+    }
+
+    const fn shows_real_cluster(&self) -> bool {
+        self.real_cluster_farewell.is_some()
+    }
+
     /// Returns the state machine that the saves belong to.
-    fn state_machine_vtable(&self) -> &'static MachineVtable {
-        MachineVtable::key_value()
+    pub(crate) fn machine_vtable(&self) -> &'static MachineVtable {
+        self.store.machine_vtable()
     }
 
-    /// Returns the saves that can be opened.
-    fn list_saves(&self) -> Vec<OpenRow> {
-        Vec::new()
+    /// Creates the cluster at `start`, without making it the current one. A new cluster runs the user's
+    /// programs, if there are any.
+    fn create_cluster(&self, start: &Begun, host: HostKind) -> Result<OpenedCluster, FileError> {
+        let programs = match (start, &self.programs) {
+            (Begun::Fresh { nodes, .. }, Some(programs)) => {
+                programs.start(*nodes).map_err(FileError::Invalid)?
+            }
+            _ => BTreeMap::new(),
+        };
+        create_cluster_at_start(self.machine_vtable(), start, programs, host)
     }
 
-    /// Describes a save in a few lines, or says why it can't be read.
-    fn preview_save(&self, _name: &str) -> Vec<String> {
-        Vec::new()
+    /// Returns the command-line options that name the user's programs, or `None` if the current
+    /// cluster runs none.
+    fn program_options(&self) -> Option<String> {
+        let programs = self.programs.as_ref()?;
+        match self.begun {
+            Begun::Fresh { .. } => Some(programs.options()),
+            Begun::Shipped(_) | Begun::Save(_) => None,
+        }
     }
 
-    /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
-    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError>;
-
-    /// Opens a save without making it the current cluster, which is the one that is saved and shared.
-    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster, FileError> {
-        Err(UnsupportedError::OpeningOverRealCluster(name.to_owned()).into())
+    /// True if the user's programs are servers of the current cluster.
+    fn runs_user_programs(&self) -> bool {
+        self.program_options().is_some()
     }
 
-    /// Creates the cluster from which `past`, the saved history of the current cluster, is replayed.
-    fn create_cluster_at_start_of_past(&self, _past: &Past) -> Result<NarratedWorld, FileError> {
-        Err(UnsupportedError::OnlySaves.into())
+    /// True if the user's programs only replay the log of another implementation.
+    fn is_replaying_log(&self) -> bool {
+        self.programs
+            .as_ref()
+            .is_some_and(|programs| programs.is_recording())
     }
 
-    /// Makes the start of `past` the start of the current run. Must be called once the past has been
-    /// recovered, or with `None` if the recovery is abandoned.
-    fn adopt_past(&mut self, _past: Option<&Past>) {}
+    /// Returns the command that starts the same cluster on the screen, e.g.
+    /// `raft-play --nodes 5 --seed 1` or `raft-play --load figure-8`.
+    fn format_command_for_same_cluster(&self) -> String {
+        let program = self.machine_vtable().program;
+        let arguments = format_start_arguments(&self.begun);
 
-    /// Replaces the notes that the current cluster is saved with.
-    fn replace_notes(&mut self, _notes: &[SceneNote]) {}
-
-    /// Updates the solution of the current task, and the index of the current note. Must be called
-    /// before a save or a share code is made, because both contain them.
-    fn update_progress(&mut self, _recording: Recording<'_>, _note: usize) {}
-
-    /// Returns the cluster with its attached past, or `None` if it can't be saved.
-    fn capture_run(&mut self, _world: &mut ClusterBackend) -> Option<SavedRun> {
-        None
-    }
-
-    /// Writes a save that the user has named.
-    fn write_named_save(
-        &mut self,
-        world: &mut ClusterBackend,
-        pose: Pose,
-        name: &str,
-        overwrite: Overwrite,
-    ) -> Result<WrittenOutput, FileError>;
-
-    /// If `name` opens a save of the user, returns its name and the hash of its current state.
-    fn find_user_save(&self, _name: &str) -> Option<UserNamedSave> {
-        None
-    }
-
-    /// True if the current cluster can be saved as `last`.
-    fn can_save_last(&self) -> bool {
-        false
-    }
-
-    /// True if there is a save named `last`.
-    fn has_last_save(&self) -> bool {
-        false
-    }
-
-    /// Replaces the save named `last`. Only a screen without [`Slots`](super::history::Slots) needs this.
-    fn save_last(&mut self, world: &mut ClusterBackend, pose: Pose) -> Result<PathBuf, FileError>;
-
-    /// Writes the save named `previous`. Only a screen without [`Slots`](super::history::Slots) needs this.
-    fn save_previous(&mut self, _run: &SavedRun) -> Result<(), FileError> {
-        Err(UnsupportedError::Writing.into())
-    }
-
-    /// Returns the message to print when the user quits, e.g. `To continue: raft-play --load last`.
-    fn farewell_message(&self) -> String;
-
-    /// Returns what to open if `name` means an included task, an included lecture, or a file with
-    /// typed logs.
-    fn resolve_name(&self, _name: &str) -> Option<Opening> {
-        None
-    }
-
-    /// Returns a warning if `name` opens a file in another folder, or hides something of the same name.
-    fn warning_about_name(&self, _name: &str) -> Option<String> {
-        None
-    }
-
-    /// Returns a warning for each scene of a lecture whose file is in another folder, or hides
-    /// something of the same name.
-    fn check_scene_files(&self, _lecture: &Lecture) -> Vec<AuthorFinding> {
-        Vec::new()
-    }
-
-    /// Returns the lecture in this file, or `None` if it is something else.
-    fn load_lecture(&self, _name: &str) -> Option<Result<Lecture, FileError>> {
-        None
-    }
-
-    /// Returns the Markdown lecture with this name, or `None` if the name means something else.
-    fn load_markdown_text(&self, _name: &str) -> Option<Result<String, FileError>> {
-        None
-    }
-
-    /// Compiles the text of a Markdown file. By default, the lecture can open only included scenes.
-    fn compile_markdown(&self, _name: &str, text: &str) -> CompiledLecture {
-        super::markdown::compile_shared_lecture(text, LineReading::Current)
-    }
-
-    /// If `without --save` wrote the save `name`, returns the rule whose story it tells.
-    fn find_story_rule(&self, _name: &str) -> Option<Rule> {
-        None
-    }
-
-    /// Sets the watcher that receives the progress of long operations, and can cancel them.
-    fn set_watcher(&mut self, _watcher: &Watcher) {}
-}
-
-/// The task that the user is solving, and the progress in the course.
-pub(crate) trait TaskFiles {
-    /// Returns the time at which the current task ends, or `None` without a task.
-    fn task_end_time(&self) -> Option<VirtualTime> {
-        None
-    }
-
-    /// True if the current task has a teacher's answers, so that a share code has only its handout.
-    fn has_private_answers(&self) -> bool {
-        false
-    }
-
-    /// Takes the run that must be replayed when the user continues a task. Later calls return `None`.
-    fn take_run_to_repeat(&mut self) -> Option<Repeat> {
-        None
-    }
-
-    /// Returns the kinds of commands that are permitted, or `None` if all are.
-    fn permitted_command_kinds(&self) -> Option<Vec<CommandKind>> {
-        None
-    }
-
-    /// Checks that the current task permits the commands of a typed line, after the user has already
-    /// given `used_count` commands.
-    fn check_commands_permitted(
-        &self,
-        _attempt: AttemptedCommands<'_>,
-        _used_count: usize,
-    ) -> Result<(), FileError> {
-        Ok(())
-    }
-
-    /// Grades the run, and returns the content of the task's panel, or `None` without a task.
-    fn grade_for_task_panel(&mut self, _recording: Recording<'_>) -> Option<Assignment> {
-        None
-    }
-
-    /// Grades the run, because the user has asked for that.
-    fn grade_run(
-        &mut self,
-        _recording: Recording<'_>,
-        _colon: CommandPrefix,
-    ) -> Result<TaskProgress, FileError> {
-        Err(TaskActionError::NothingToGrade.into())
-    }
-
-    /// Stores the answer to a question, and returns a confirmation. Questions are numbered from 1.
-    fn store_answer(&mut self, _question: usize, _text: &str) -> Result<String, FileError> {
-        Err(TaskActionError::NothingToAnswer.into())
-    }
-
-    /// Returns the progress in the course, or `None` if nothing is stored.
-    fn load_course_progress(&self) -> Option<Result<String, FileError>> {
-        None
-    }
-
-    /// Stores the progress in the course.
-    fn save_course_progress(&mut self, _text: &str) -> Result<(), FileError> {
-        Ok(())
-    }
-}
-
-/// Exports a run as a share code or as a file. A method that writes a file returns its path.
-pub(crate) trait ExportFiles {
-    /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
-    fn share_run(&mut self, _world: &mut ClusterBackend, _pose: Pose) -> Option<String> {
-        None
-    }
-
-    /// Returns a share code for the start of the run and its commands.
-    fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError>;
-
-    /// Returns a share code for the current state, without the run that led to it.
-    fn share_state(&mut self, world: &mut ClusterBackend) -> Result<String, FileError>;
-
-    /// Writes the commands to a script. The solution of a task also records the `state` it has reached.
-    fn write_script(
-        &mut self,
-        name: &str,
-        recording: Recording<'_>,
-        state: Option<Fingerprint>,
-    ) -> Result<WrittenOutput, FileError>;
-
-    /// Writes a new text file.
-    fn write_text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
-        Err(UnsupportedError::Writing.into())
-    }
-
-    /// Writes a Markdown lecture, and the save that it starts from.
-    fn write_lecture(
-        &mut self,
-        _name: &str,
-        _exported: &ExportedLecture,
-        _overwrite: Overwrite,
-    ) -> Result<WrittenOutput, FileError> {
-        Err(UnsupportedError::OnlySaves.into())
-    }
-
-    /// Writes a picture of the screen.
-    fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError>;
-
-    /// Writes a space-time diagram of the run between two times.
-    fn write_diagram(
-        &mut self,
-        _name: &str,
-        _run: RunToReplay<'_>,
-        _time_range: (VirtualTime, VirtualTime),
-    ) -> Result<PathBuf, FileError> {
-        Err(UnsupportedError::Writing.into())
-    }
-
-    /// Records a part of the run as an animated image or a terminal recording.
-    fn write_animation(
-        &mut self,
-        _name: &str,
-        _run: RunToReplay<'_>,
-        _shot: Shot,
-    ) -> Result<PathBuf, FileError> {
-        Err(UnsupportedError::Writing.into())
-    }
-
-    /// Shows the speaker notes of a lecture in another window.
-    fn send_speaker_notes(&mut self, _notes: &SpeakerNotes) -> Result<(), FileError> {
-        Ok(())
+        match self.begun {
+            Begun::Fresh { .. } => format!(
+                "{program} {arguments}{}",
+                self.program_options().unwrap_or_default()
+            ),
+            Begun::Shipped(_) | Begun::Save(_) => format!("{program} --load {arguments}"),
+        }
     }
 }
 
@@ -371,3 +246,6 @@ pub struct Repeat {
     /// The time to go back to after that. `None` stays at the end.
     pub back_to: Option<VirtualTime>,
 }
+
+#[cfg(all(test, feature = "terminal"))]
+mod tests;

@@ -192,14 +192,14 @@ impl From<SaveError> for StoreError {
 }
 
 /// True if `name` opens a save.
-pub(super) fn can_load(store: &impl Store, name: &str) -> bool {
+pub(super) fn can_load(store: &dyn Store, name: &str) -> bool {
     store.load_run(name, &Watcher::default()).is_ok()
 }
 
 /// Writes an export to a new file. Fails if the file exists, or if the extension in `name` belongs
 /// to another format.
 pub(super) fn write_new_export(
-    store: &mut impl Store,
+    store: &mut dyn Store,
     name: &str,
     kind: ExportKind,
     text: &str,
@@ -212,7 +212,7 @@ pub(super) fn write_new_export(
 }
 
 /// Checks that an output may replace the file at `path`. A store without folders has no files on a disk.
-pub(super) fn check_replaceable(store: &impl Store, path: &Path, kind: OutputKind) -> Result<(), FileError> {
+pub(super) fn check_replaceable(store: &dyn Store, path: &Path, kind: OutputKind) -> Result<(), FileError> {
     if store.save_folders().is_some() {
         kind.check_replaceable(path)?;
     }

@@ -17,14 +17,14 @@ use crate::state::opening::Opening;
 const LOGS_BYTES_MAX: u64 = 1 << 20;
 
 /// True if a name opens an included lecture or task, even if a save in another folder has that name.
-pub(super) fn is_included_name(store: &impl Store, name: &str) -> bool {
+pub(super) fn is_included_name(store: &dyn Store, name: &str) -> bool {
     let save_folders = store.save_folders();
     save_folders.is_some_and(|save_folders| lookup::is_included_lecture_or_task(save_folders, name))
 }
 
 /// Returns a name that opens the existing save `name`. Appends `.ron` if the bare name would open an
 /// included task or lecture instead.
-pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String {
+pub(super) fn unambiguous_save_name(store: &dyn Store, name: String) -> String {
     if is_included_name(store, &name) {
         format!("{name}.ron")
     } else {
@@ -33,7 +33,7 @@ pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String 
 }
 
 /// Returns the opening for an included task, an included list of scenes, or a file with typed logs.
-pub(super) fn resolve_included_name_or_logs_file(store: &impl Store, name: &str) -> Option<Opening> {
+pub(super) fn resolve_included_name_or_logs_file(store: &dyn Store, name: &str) -> Option<Opening> {
     if !is_included_name(store, name) {
         return opening_from_typed_logs_file(store, name);
     }
@@ -50,7 +50,7 @@ pub(super) fn resolve_included_name_or_logs_file(store: &impl Store, name: &str)
 
 /// Returns the opening for the file `name` if it contains typed logs, and is neither a script nor a
 /// save.
-fn opening_from_typed_logs_file(store: &impl Store, name: &str) -> Option<Opening> {
+fn opening_from_typed_logs_file(store: &dyn Store, name: &str) -> Option<Opening> {
     let typed_path = store.path(name, "");
     let path = store.save_folders()?.file_of(typed_path.to_str()?)?;
     let text = read_text(&path, LOGS_BYTES_MAX).ok()?;

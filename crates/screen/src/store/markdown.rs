@@ -220,7 +220,7 @@ pub(crate) fn apply_view_command(
 }
 
 /// Returns the Markdown lecture with this name, or `None` if the name means something else.
-pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, StoreError>> {
+pub fn text_of(store: &dyn Store, name: &str) -> Option<Result<String, StoreError>> {
     if let Some(file_text) = store.read_markdown_lecture(name) {
         return Some(file_text);
     }
@@ -235,7 +235,7 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, StoreErr
 
 /// Compiles `text`, the lecture in the file `name`. Like a task, the lecture can open any save.
 /// But it can only show pictures from its folder.
-pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture {
+pub fn read_file(store: &dyn Store, name: &str, text: &str) -> CompiledLecture {
     let folder = find_lecture_folder(store, name);
     let read_picture = |relative_path: &Path| {
         let path = folder.join(relative_path);
@@ -259,7 +259,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
 /// Calls `callback` with a compile host for the script in the file `name`. That host loads saves
 /// relative to the file's folder, and has no pictures.
 pub fn with_compile_host<T>(
-    store: &impl Store,
+    store: &dyn Store,
     name: &str,
     callback: impl FnOnce(&dyn LectureCompileHost) -> T,
 ) -> T {
@@ -275,25 +275,25 @@ pub fn with_compile_host<T>(
 }
 
 /// Returns the folder that contains the lecture file `name`.
-fn find_lecture_folder(store: &impl Store, name: &str) -> PathBuf {
+fn find_lecture_folder(store: &dyn Store, name: &str) -> PathBuf {
     let path = store.path(name, "md");
     path.parent().map(Path::to_owned).unwrap_or_default()
 }
 
 /// Returns the path of the save that a lecture in `folder` calls `save_name`.
-fn resolve_save_path(store: &impl Store, folder: &Path, save_name: &str) -> String {
+fn resolve_save_path(store: &dyn Store, folder: &Path, save_name: &str) -> String {
     let path = store.path(&folder.join(save_name).to_string_lossy(), "ron");
     path.to_string_lossy().into_owned()
 }
 
 /// Returns a warning if the save is not in `folder`, and is only found among the recent files.
-fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Option<String> {
+fn check_save_location(store: &dyn Store, folder: &Path, save_name: &str) -> Option<String> {
     let save_folders = store.save_folders()?;
     find_distant_save_warning(save_folders, &resolve_save_path(store, folder, save_name))
 }
 
 /// Loads the save that a lecture in `folder` calls `save_name`.
-fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Result<SavedRun, StoreError> {
+fn load_save_in_folder(store: &dyn Store, folder: &Path, save_name: &str) -> Result<SavedRun, StoreError> {
     let path = resolve_save_path(store, folder, save_name);
     store.check_ready(&path)?;
 

@@ -77,7 +77,7 @@ pub(crate) trait LectureClusterOpener {
     /// one of its first `played_count` notes restarts the part, the latest such start is opened.
     fn open_part_cluster(
         &self,
-        files: &mut dyn ScreenFiles,
+        files: &mut ScreenFiles,
         part: usize,
         played_count: usize,
     ) -> Result<OpenedCluster, FileError>;
@@ -86,7 +86,7 @@ pub(crate) trait LectureClusterOpener {
 impl LectureClusterOpener for Lecture {
     fn open_part_cluster(
         &self,
-        files: &mut dyn ScreenFiles,
+        files: &mut ScreenFiles,
         part: usize,
         _played_count: usize,
     ) -> Result<OpenedCluster, FileError> {
@@ -107,7 +107,7 @@ impl LectureClusterOpener for Lecture {
 impl LectureClusterOpener for Course {
     fn open_part_cluster(
         &self,
-        files: &mut dyn ScreenFiles,
+        files: &mut ScreenFiles,
         part: usize,
         played_count: usize,
     ) -> Result<OpenedCluster, FileError> {
@@ -131,7 +131,7 @@ impl ResolvedOpenRequest {
     }
 }
 
-impl dyn ScreenFiles + '_ {
+impl ScreenFiles {
     /// Opens the cluster that `opening` asks for, and decides which activity follows. After a failure,
     /// the current cluster is still the one that is saved and shared.
     pub(crate) fn open_cluster_and_choose_activity(
@@ -143,7 +143,7 @@ impl dyn ScreenFiles + '_ {
         // Lectures, tasks, share codes and the course only work with the key-value store.
         let is_plain_cluster =
             markdown.is_none() && matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
-        if self.state_machine_vtable().is_custom_machine() && !is_plain_cluster {
+        if self.machine_vtable().is_custom_machine() && !is_plain_cluster {
             return Err(UnsupportedError::CustomMachine.into());
         }
         if let Some(file) = markdown {

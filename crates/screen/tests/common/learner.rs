@@ -9,14 +9,13 @@ use raft_play_files::save::SaveFolders;
 use raft_play_files::save::share::Begun;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
-use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap::{self, parse_key};
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::course::Panel;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::begin::ClusterDataFolder;
-use raft_play_screen::store::simulated::SimulatedFiles;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -41,17 +40,9 @@ impl Learner {
     pub(crate) fn from_opening(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
         let save_folders =
             SaveFolders::new(folder, Some(folder.join("state/last.ron"))).with_own_speaker_notes_file();
-        let files = SimulatedFiles {
-            store: save_folders.clone(),
-            host: HostKind::Inline,
-            title: None,
-            notes: Vec::new(),
-            headless: String::new(),
-            task: None,
-            student: None,
+        let files = ScreenFiles {
             begun: Begun::Fresh { nodes: 5, seed: 1 },
-            programs: None,
-            watcher: Watcher::default(),
+            ..ScreenFiles::blank(save_folders.clone(), HostKind::Inline)
         };
 
         let is_paused = matches!(opening, Opening::New(..));

@@ -7,8 +7,8 @@ use raft_play_files::save::SaveFolders;
 use raft_play_files::teaching::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_play_screen::store::markdown::{compile_shared_lecture, read_file};
-use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, present_markdown};
@@ -310,7 +310,7 @@ fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
     );
     let on_screen = present_markdown(folder.path(), &deck).app.render_slide_as_html();
     let opening = Opening::Name(folder.path().join("test.md").display().to_string());
-    let files = SimulatedFiles::blank(
+    let files = ScreenFiles::blank(
         SaveFolders::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );

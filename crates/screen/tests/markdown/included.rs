@@ -7,8 +7,8 @@ use raft_play_files::teaching::slides::{find_included_lecture_text, lecture_name
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::files::ScreenFiles;
 use raft_play_screen::store::markdown::find_overflowing_slides;
-use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, current_slide, go_to_next_slide, present_lecture, present_markdown};
@@ -193,7 +193,7 @@ fn the_first_lecture_ends_with_all_of_figure_2_in_one_printed_text() {
         Follower Candidate Leader";
 
     let folder = tempfile::tempdir().unwrap();
-    let files = SimulatedFiles::blank(
+    let files = ScreenFiles::blank(
         SaveFolders::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );

@@ -53,7 +53,7 @@ impl WatchedFile {
     /// Reads the file if a poll is due. Returns its text or its read error once after each change.
     fn poll_for_change(
         &mut self,
-        files: &dyn ScreenFiles,
+        files: &ScreenFiles,
         wall_time: Duration,
     ) -> Option<Result<String, String>> {
         self.time_since_poll = self.time_since_poll.saturating_add(wall_time);
@@ -89,7 +89,7 @@ impl LectureActivity {
         let Some(watched_file) = &mut self.watched_file else {
             return;
         };
-        let Some(content) = watched_file.poll_for_change(cx.files.as_ref(), wall_time) else {
+        let Some(content) = watched_file.poll_for_change(&cx.files, wall_time) else {
             return;
         };
 

@@ -23,7 +23,7 @@ const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 pub(crate) fn export_script(cx: &mut Workspace, file: &str) {
     let final_state = Fingerprint::of(cx.session.cluster());
     let recording = cx.session.run_so_far();
-    let files = cx.files.as_mut();
+    let files = &mut cx.files;
     let write_result = files.write_script(file, recording, Some(final_state));
 
     // If the cluster can't be saved automatically, the script counts as the save of the work.

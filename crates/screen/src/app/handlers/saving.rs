@@ -58,7 +58,7 @@ pub(crate) fn save_cluster_as(cx: &mut Workspace, name: &str, overwrite: Overwri
 /// Saves the cluster without a background thread, and reports the result.
 fn save_on_current_thread(cx: &mut Workspace, name: &str, overwrite: Overwrite) {
     let pose = cx.prepare_save();
-    let files = cx.files.as_mut();
+    let files = &mut cx.files;
     let save_result = files.write_named_save(cx.session.world_mut(), pose, name, overwrite);
 
     if save_result.is_ok() {

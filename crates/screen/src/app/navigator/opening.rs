@@ -106,7 +106,7 @@ impl Navigator {
     pub(crate) fn replace_cluster(
         &mut self,
         cx: &mut Workspace,
-        resolve: impl FnOnce(&mut dyn ScreenFiles) -> Result<ResolvedOpenRequest, FileError>,
+        resolve: impl FnOnce(&mut ScreenFiles) -> Result<ResolvedOpenRequest, FileError>,
         kind: Option<NavigationKind>,
     ) -> Result<(), String> {
         // Capture the current run first, because `resolve` switches the files to the new cluster.
@@ -124,7 +124,7 @@ impl Navigator {
             mut opened,
             opening,
             activity: purpose,
-        } = resolve(cx.files.as_mut())?;
+        } = resolve(&mut cx.files)?;
         let pose = opened.pose.take();
         let saved_version = match (kind, &cx.autosave.saver.slots, &opening) {
             (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continued_version,
@@ -261,7 +261,7 @@ impl Navigator {
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
     pub(crate) fn begin_free_play_or_task(&mut self, cx: &mut Workspace, pose: Option<Pose>) {
-        let files = cx.files.as_mut();
+        let files = &mut cx.files;
         let is_task =
             files.task_end_time().is_some() || files.grade_for_task_panel(cx.session.run_so_far()).is_some();
         if is_task {

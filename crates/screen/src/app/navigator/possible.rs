@@ -202,7 +202,7 @@ impl Navigator {
         let navigation_kind = continues_edits.then_some(NavigationKind::NextEdit);
         let previous_notes = cx.view.notes.clone();
         let has_labels = cx.session.story().labels().is_some();
-        let resolve = |files: &mut dyn ScreenFiles| {
+        let resolve = |files: &mut ScreenFiles| {
             let labels = has_labels.then(|| state.table_labels());
             let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
             Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))

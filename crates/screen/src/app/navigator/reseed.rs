@@ -71,7 +71,7 @@ impl Navigator {
     ) -> Result<(), String> {
         let labels = cx.session.story().labels().cloned();
 
-        let resolve = |files: &mut dyn ScreenFiles| {
+        let resolve = |files: &mut ScreenFiles| {
             let mut opened =
                 files.open_cluster(ClusterSource::from_state(initial_state.clone(), labels.clone()))?;
 
@@ -119,7 +119,7 @@ fn initial_state_of_run(cx: &mut Workspace) -> Result<Save, String> {
     // A run without a past is still in its initial state.
     let Some(past) = past else { return Ok(save) };
 
-    let files = cx.files.as_mut();
+    let files = &mut cx.files;
     let mut initial_world = files.create_cluster_at_start_of_past(&past)?.into();
     let initial_run = files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
     Ok(initial_run.save)

@@ -225,7 +225,7 @@ impl Navigator {
         // Opening clears the redo stack, and can push to the undo stack. So set both aside.
         let undo_screens = std::mem::take(&mut self.undo_screens);
         let redo_screens = std::mem::take(&mut self.redo_screens);
-        let resolve = |files: &mut dyn ScreenFiles| files.open_cluster_and_choose_activity(opening);
+        let resolve = |files: &mut ScreenFiles| files.open_cluster_and_choose_activity(opening);
         let open_result = self.replace_cluster(cx, resolve, Some(kind));
         let replaced_screen = self.undo_screens.pop();
 

@@ -10,7 +10,7 @@ use crate::store::files::ScreenFiles;
 use crate::workspace::Workspace;
 
 /// Selects a row of the dialog or of its search, whose first results are the rows of the dialog.
-pub(super) fn select_row(dialog: &mut OpenDialog, row: usize, files: &dyn ScreenFiles) {
+pub(super) fn select_row(dialog: &mut OpenDialog, row: usize, files: &ScreenFiles) {
     let is_save = row < dialog.rows.len();
     if is_save {
         dialog.chosen = row;
@@ -26,7 +26,7 @@ pub(super) fn select_row(dialog: &mut OpenDialog, row: usize, files: &dyn Screen
 }
 
 /// Returns the preview of the selected row. Each save is read only once.
-fn read_preview(dialog: &mut OpenDialog, files: &dyn ScreenFiles) -> Vec<String> {
+fn read_preview(dialog: &mut OpenDialog, files: &ScreenFiles) -> Vec<String> {
     match dialog.rows.get(dialog.chosen) {
         Some(row) if row.is_lecture() => {
             vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
@@ -76,7 +76,7 @@ pub(super) fn autosave_and_build_open_dialog(cx: &mut Workspace) -> OpenDialog {
         rows,
         ..OpenDialog::default()
     };
-    select_row(&mut dialog, 0, cx.files.as_ref());
+    select_row(&mut dialog, 0, &cx.files);
     dialog
 }
 
@@ -89,7 +89,7 @@ pub(super) fn handle_open_dialog_input(cx: &mut Workspace, input: OverlayInput<'
     match input {
         OverlayInput::MoveSelection(step) => {
             prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
-            select_row(dialog, dialog.chosen, cx.files.as_ref());
+            select_row(dialog, dialog.chosen, &cx.files);
         }
         OverlayInput::EditLine(edit) => {
             // Take the dialog out of the view meanwhile, because the search borrows all of `cx`.
@@ -99,10 +99,10 @@ pub(super) fn handle_open_dialog_input(cx: &mut Workspace, input: OverlayInput<'
             dialog.search = search::search_for_filter(cx, &dialog);
 
             let row = dialog.chosen;
-            select_row(&mut dialog, row, cx.files.as_ref());
+            select_row(&mut dialog, row, &cx.files);
             cx.view.overlay = Some(Overlay::Open(dialog));
         }
-        OverlayInput::ClickRow(row) if row < dialog.rows.len() => select_row(dialog, row, cx.files.as_ref()),
+        OverlayInput::ClickRow(row) if row < dialog.rows.len() => select_row(dialog, row, &cx.files),
         OverlayInput::Confirm => match find_selected_opening(dialog) {
             Some(opening) => return Some(FollowUp::Open(opening)),
             None => cx.show_error("No saves found. Type the path of one."),

@@ -153,7 +153,7 @@ fn select_search_result(cx: &mut Workspace, row: usize) {
         Some(Overlay::Help(HelpWindow {
             search: Some(search), ..
         })) => search.selected_index = row,
-        Some(Overlay::Open(dialog)) => open_dialog::select_row(dialog, row, cx.files.as_ref()),
+        Some(Overlay::Open(dialog)) => open_dialog::select_row(dialog, row, &cx.files),
         _ => {}
     }
 }
@@ -178,7 +178,7 @@ fn should_open_save_on_confirm(cx: &mut Workspace, selected_row: usize) -> bool 
         return false;
     }
     let name = dialog.filter.value().trim();
-    let files = cx.files.as_mut();
+    let files = &mut cx.files;
     files.load_lecture(name).is_some()
         || files.load_markdown_text(name).is_some()
         || files.peek_save(name).is_ok()

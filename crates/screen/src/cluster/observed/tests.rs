@@ -16,7 +16,7 @@ use crate::input::keymap;
 use crate::state::action::{Action, DialogKind};
 use crate::state::servers::Servers;
 use crate::state::view::{Overlay, Pace};
-use crate::store::observed::ObservedFiles;
+use crate::store::files::ScreenFiles;
 
 /// Longer than anything takes that does not hang.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -250,12 +250,9 @@ fn headline_says_no_leader_only_if_a_majority_knows_of_none() {
                 Observed::Unreachable(NodeId::new(id), "no answer".to_owned())
             },
         };
-        let files = ObservedFiles {
-            store: SaveFolders::here(),
-            farewell: String::new(),
-        };
+        let files = ScreenFiles::for_real_cluster(SaveFolders::here(), String::new());
         let world = ObservedWorld::recorded([2, 3, 1].map(observe).into());
-        let mut app = crate::app::start::new_observer_app(world, files, Start::default());
+        let mut app = App::from_open_cluster(world.into(), files, Start::default());
         app.tick(Duration::from_millis(100));
 
         let headline = unstyled_sentence_text(&app.frame_input().describe_situation());
@@ -266,16 +263,13 @@ fn headline_says_no_leader_only_if_a_majority_knows_of_none() {
 /// The keys, the key bar and the commands must not offer what a real cluster refuses.
 #[test]
 fn the_screen_offers_only_what_is_possible() {
-    let files = ObservedFiles {
-        store: SaveFolders::here(),
-        farewell: String::new(),
-    };
+    let files = ScreenFiles::for_real_cluster(SaveFolders::here(), String::new());
     let start = Start {
         speed: Some(Speed::Max),
         ..Start::default()
     };
     let world = ObservedWorld::recorded(record_leader_change());
-    let mut app = crate::app::start::new_observer_app(world, files, start);
+    let mut app = App::from_open_cluster(world.into(), files, start);
 
     let all_keys = keymap::help();
     for (servers, proposes) in [(Servers::Live, true), (Servers::Recorded, false)] {

@@ -30,7 +30,7 @@ pub(crate) struct PreparedLecture {
 /// the part, the latest such start is opened.
 pub(crate) fn open_cluster_of_lecture_part(
     source: &impl LectureClusterOpener,
-    files: &mut dyn ScreenFiles,
+    files: &mut ScreenFiles,
     parts: &[LecturePart],
     (part, played_count): (usize, usize),
 ) -> Result<OpenedCluster, FileError> {
@@ -48,7 +48,7 @@ pub(crate) fn open_cluster_of_lecture_part(
     Ok(opened)
 }
 
-impl dyn ScreenFiles + '_ {
+impl ScreenFiles {
     /// Opens a lecture that is a list of scenes. `first_slide` is the scene number and the note number
     /// to start at.
     pub(crate) fn open_scene_list_as_lecture(

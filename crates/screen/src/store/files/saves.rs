@@ -1,4 +1,4 @@
-//! How [`SimulatedFiles`] lists, opens and saves clusters.
+//! How [`ScreenFiles`] lists, opens and saves clusters.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -16,10 +16,10 @@ use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture};
 use raft_play_files::teaching::without::Counterexample;
 use raft_play_files::teaching::{homework as tasks, lookup};
 use raft_play_syntax::shell::quote_for_shell;
-use raft_simulator::playground::{HostKind, MachineVtable};
+use raft_simulator::playground::HostKind;
 
 use super::homework::build_task_notes;
-use super::{Homework, SimulatedFiles, Store, recording_to_script};
+use super::{ClusterSource, Homework, OpenedCluster, ScreenFiles, UserNamedSave, recording_to_script};
 use crate::cluster::backend::ClusterBackend;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -28,17 +28,17 @@ use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
 use crate::store::begin::{create_cluster_at_start, format_headless_command};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
-use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave};
 use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_name};
 use crate::store::markdown;
 use crate::store::preview::format_preview;
 
-impl<S: Store> SaveFiles for SimulatedFiles<S> {
-    fn state_machine_vtable(&self) -> &'static MachineVtable {
-        Self::machine_vtable(self)
-    }
+impl ScreenFiles {
+    /// Returns the saves that can be opened.
+    pub(crate) fn list_saves(&self) -> Vec<OpenRow> {
+        if self.shows_real_cluster() {
+            return Vec::new();
+        }
 
-    fn list_saves(&self) -> Vec<OpenRow> {
         let mut rows = self.store.list();
 
         // The included tasks only work with the key-value store.
@@ -60,7 +60,8 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         rows
     }
 
-    fn preview_save(&self, name: &str) -> Vec<String> {
+    /// Describes a save in a few lines, or says why it can't be read.
+    pub(crate) fn preview_save(&self, name: &str) -> Vec<String> {
         if !name.starts_with(TASK_NAME_PREFIX) && self.store.is_large(name) {
             return vec!["a large save, without a preview".to_owned()];
         }
@@ -71,7 +72,15 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         }
     }
 
-    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError> {
+    /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
+    pub(crate) fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster, FileError> {
+        if self.shows_real_cluster() {
+            return Err(match source {
+                ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name).into(),
+                _ => UnsupportedError::SimulatingOverRealCluster.into(),
+            });
+        }
+
         match source {
             ClusterSource::New { nodes, seed } => {
                 let seed = seed.unwrap_or_else(|| self.store.seed());
@@ -85,7 +94,12 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         }
     }
 
-    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster, FileError> {
+    /// Opens a save without making it the current cluster, which is the one that is saved and shared.
+    pub(crate) fn peek_save(&mut self, name: &str) -> Result<OpenedCluster, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::OpeningOverRealCluster(name.to_owned()).into());
+        }
+
         // Opening overwrites the description of the current cluster, so restore it afterwards.
         let begun = self.begun.clone();
         let headless = self.headless.clone();
@@ -105,7 +119,8 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         opened
     }
 
-    fn create_cluster_at_start_of_past(&self, past: &Past) -> Result<NarratedWorld, FileError> {
+    /// Creates the cluster from which `past`, the saved history of the current cluster, is replayed.
+    pub(crate) fn create_cluster_at_start_of_past(&self, past: &Past) -> Result<NarratedWorld, FileError> {
         let start = self
             .find_start_of_past(past)
             .ok_or(TaskActionError::TaskNotIncluded)?;
@@ -114,7 +129,9 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         Ok(opened.world)
     }
 
-    fn adopt_past(&mut self, past: Option<&Past>) {
+    /// Makes the start of `past` the start of the current run. Must be called once the past has been
+    /// recovered, or with `None` if the recovery is abandoned.
+    pub(crate) fn adopt_past(&mut self, past: Option<&Past>) {
         let Some(start) = past.and_then(|past| self.find_start_of_past(past)) else {
             // Grading replays a solution from its start, so a task can't continue without the past.
             self.task = None;
@@ -134,11 +151,14 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         }
     }
 
-    fn replace_notes(&mut self, notes: &[SceneNote]) {
+    /// Replaces the notes that the current cluster is saved with.
+    pub(crate) fn replace_notes(&mut self, notes: &[SceneNote]) {
         self.notes = notes.to_vec();
     }
 
-    fn update_progress(&mut self, recording: Recording<'_>, current_note: usize) {
+    /// Updates the solution of the current task, and the index of the current note. Must be called
+    /// before a save or a share code is made, because both contain them.
+    pub(crate) fn update_progress(&mut self, recording: Recording<'_>, current_note: usize) {
         // The first note needs no mark, because a save without one opens there.
         for (index, note) in self.notes.iter_mut().enumerate() {
             note.is_current = index == current_note && current_note > 0;
@@ -149,7 +169,8 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         }
     }
 
-    fn capture_run(&mut self, world: &mut ClusterBackend) -> Option<SavedRun> {
+    /// Returns the cluster with its attached past, or `None` if it can't be saved.
+    pub(crate) fn capture_run(&mut self, world: &mut ClusterBackend) -> Option<SavedRun> {
         let world = world.as_simulated()?;
         if self.runs_user_programs() {
             return None;
@@ -162,20 +183,32 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         Some(run)
     }
 
-    fn write_named_save(
+    /// Writes a save that the user has named. For a real cluster, that is its recording.
+    pub(crate) fn write_named_save(
         &mut self,
         world: &mut ClusterBackend,
         pose: Pose,
         name: &str,
         overwrite: Overwrite,
     ) -> Result<WrittenOutput, FileError> {
-        let world = world.as_simulated().ok_or(UnsupportedError::Writing)?;
+        let world = match world {
+            ClusterBackend::Simulated(world) => world,
+            #[cfg(feature = "terminal")]
+            ClusterBackend::Observed(world) => return self.write_recording(world, name, overwrite),
+            #[cfg(not(feature = "terminal"))]
+            ClusterBackend::Observed(never) => match **never {},
+        };
         let mut run = self.build_saved_run(world)?;
         run.pose = pose;
         Ok(self.store.save_run(name, &run, overwrite)?)
     }
 
-    fn find_user_save(&self, name: &str) -> Option<UserNamedSave> {
+    /// If `name` opens a save of the user, returns its name and the hash of its current state.
+    pub(crate) fn find_user_save(&self, name: &str) -> Option<UserNamedSave> {
+        if self.shows_real_cluster() {
+            return None;
+        }
+
         let (name, stamp) = self.store.stamp_save(name)?;
         Some(UserNamedSave {
             name,
@@ -183,15 +216,18 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         })
     }
 
-    fn can_save_last(&self) -> bool {
-        !self.runs_user_programs()
+    /// True if the current cluster can be saved as `last`.
+    pub(crate) fn can_save_last(&self) -> bool {
+        !self.shows_real_cluster() && !self.runs_user_programs()
     }
 
-    fn has_last_save(&self) -> bool {
-        self.store.load_automatic(LAST).is_some()
+    /// True if there is a save named `last`.
+    pub(crate) fn has_last_save(&self) -> bool {
+        !self.shows_real_cluster() && self.store.load_automatic(LAST).is_some()
     }
 
-    fn save_last(&mut self, world: &mut ClusterBackend, pose: Pose) -> Result<PathBuf, FileError> {
+    /// Replaces the save named `last`. Only a screen without [`Slots`](crate::store::history::Slots) needs this.
+    pub(crate) fn save_last(&mut self, world: &mut ClusterBackend, pose: Pose) -> Result<PathBuf, FileError> {
         // A real cluster keeps running without the screen.
         let Some(world) = world.as_simulated() else {
             return Ok(PathBuf::new());
@@ -209,11 +245,20 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         self.store_as_last_keeping_other_work(&run)
     }
 
-    fn save_previous(&mut self, run: &SavedRun) -> Result<(), FileError> {
+    /// Writes the save named `previous`. Only a screen without [`Slots`](crate::store::history::Slots) needs this.
+    pub(crate) fn save_previous(&mut self, run: &SavedRun) -> Result<(), FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::Writing.into());
+        }
+
         self.store_previous(run)
     }
 
-    fn farewell_message(&self) -> String {
+    /// Returns the message to print when the user quits, e.g. `To continue: raft-play --load last`.
+    pub(crate) fn farewell_message(&self) -> String {
+        if let Some(farewell) = &self.real_cluster_farewell {
+            return farewell.clone();
+        }
         if let Some(name) = self.find_saved_task_name() {
             return format!(
                 "To continue your task: raft-play --load {}",
@@ -230,46 +275,54 @@ impl<S: Store> SaveFiles for SimulatedFiles<S> {
         }
     }
 
-    fn resolve_name(&self, name: &str) -> Option<Opening> {
-        resolve_included_name_or_logs_file(&self.store, name)
+    /// Returns what to open if `name` means an included task, an included lecture, or a file with
+    /// typed logs.
+    pub(crate) fn resolve_name(&self, name: &str) -> Option<Opening> {
+        resolve_included_name_or_logs_file(&*self.store, name)
     }
 
-    fn warning_about_name(&self, name: &str) -> Option<String> {
+    /// Returns a warning if `name` opens a file in another folder, or hides something of the same name.
+    pub(crate) fn warning_about_name(&self, name: &str) -> Option<String> {
         lookup::find_ambiguous_name_warning(self.store.save_folders()?, name)
     }
 
-    fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
+    /// Returns a warning for each scene of a lecture whose file is in another folder, or hides
+    /// something of the same name.
+    pub(crate) fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
         match self.store.save_folders() {
             Some(folders) => lookup::find_ambiguous_scene_files(folders, lecture),
             None => Vec::new(),
         }
     }
 
-    fn load_lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
+    /// Returns the lecture in this file, or `None` if it is something else.
+    pub(crate) fn load_lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
         let lecture = self.store.lecture(name)?;
         Some(lecture.map_err(FileError::from))
     }
 
-    fn load_markdown_text(&self, name: &str) -> Option<Result<String, FileError>> {
-        let text = markdown::text_of(&self.store, name)?;
+    /// Returns the Markdown lecture with this name, or `None` if the name means something else.
+    pub(crate) fn load_markdown_text(&self, name: &str) -> Option<Result<String, FileError>> {
+        let text = markdown::text_of(&*self.store, name)?;
         Some(text.map_err(FileError::from))
     }
 
-    fn compile_markdown(&self, name: &str, text: &str) -> CompiledLecture {
-        markdown::read_file(&self.store, name, text)
+    /// Compiles the text of a Markdown file.
+    pub(crate) fn compile_markdown(&self, name: &str, text: &str) -> CompiledLecture {
+        markdown::read_file(&*self.store, name, text)
     }
 
-    fn find_story_rule(&self, name: &str) -> Option<Rule> {
+    /// If `without --save` wrote the save `name`, returns the rule whose story it tells.
+    pub(crate) fn find_story_rule(&self, name: &str) -> Option<Rule> {
         let run = self.store.load_run(name, &self.watcher).ok()?;
         Counterexample::identify_rule(&run.save)
     }
 
-    fn set_watcher(&mut self, watcher: &Watcher) {
+    /// Sets the watcher that receives the progress of long operations, and can cancel them.
+    pub(crate) fn set_watcher(&mut self, watcher: &Watcher) {
         self.watcher = watcher.clone();
     }
-}
 
-impl<S: Store> SimulatedFiles<S> {
     /// Loads a save, or the start of an included task. A task gets the notes that the user will see.
     fn load_run_for_preview(&self, name: &str) -> Result<SavedRun, FileError> {
         if let Some(task_name) = name.strip_prefix(TASK_NAME_PREFIX) {
@@ -313,6 +366,6 @@ impl<S: Store> SimulatedFiles<S> {
             .autosave_names()
             .find(contains_solution)
             .unwrap_or_else(|| LAST.to_owned());
-        Some(unambiguous_save_name(&self.store, name))
+        Some(unambiguous_save_name(&*self.store, name))
     }
 }

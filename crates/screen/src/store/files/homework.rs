@@ -11,12 +11,11 @@ use raft_play_files::teaching::homework::{Task, TaskText};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::ImageError;
 
-use super::{Store, recording_to_script};
+use super::{Repeat, Store, recording_to_script};
 use crate::cluster::progress::{Watcher, Work};
 use crate::cluster::session::Recording;
 use crate::state::assignment::{Asked, Assignment};
 use crate::store::error::TaskActionError;
-use crate::store::files::Repeat;
 use crate::store::host::can_load;
 use crate::store::lookup::unambiguous_save_name;
 
@@ -173,7 +172,7 @@ impl Homework {
 
     /// Looks for an unfinished solution of this task. The notes tell the user how to continue it.
     #[must_use]
-    pub fn with_reminder(self, store: &impl Store) -> Self {
+    pub fn with_reminder(self, store: &dyn Store) -> Self {
         let existing_name = self.autosave_names().find(|name| can_load(store, name));
         Self {
             unfinished_save_name: existing_name.map(|name| unambiguous_save_name(store, name)),

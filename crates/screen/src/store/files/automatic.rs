@@ -1,4 +1,4 @@
-//! The automatic saves that [`SimulatedFiles`] writes itself. They never replace other work, or a save that
+//! The automatic saves that [`ScreenFiles`] writes itself. They never replace other work, or a save that
 //! can't be read.
 
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::folders::{LAST, PREVIOUS, SPARE};
 
-use super::{SimulatedFiles, Store};
+use super::ScreenFiles;
 use crate::store::error::FileError;
 
 /// One of the names `previous`, `previous-2` and `previous-3`, with its content.
@@ -23,7 +23,7 @@ impl PreviousSlot {
     }
 }
 
-impl<S: Store> SimulatedFiles<S> {
+impl ScreenFiles {
     /// Returns the name for saving the current run, and the run that is stored under it. The name is
     /// `last`, or its spare if `last` can't be read.
     pub(super) fn load_last_or_spare_slot(&self) -> Result<(&'static str, Option<SavedRun>), FileError> {

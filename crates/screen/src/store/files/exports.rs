@@ -1,4 +1,4 @@
-//! How [`SimulatedFiles`] makes share codes, scripts, lectures and pictures.
+//! How [`ScreenFiles`] makes share codes, scripts, lectures and pictures.
 
 use std::path::{Path, PathBuf};
 
@@ -17,17 +17,17 @@ use raft_play_files::teaching::slides::ExportedLecture;
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
 
-use super::{SimulatedFiles, Store, recording_to_script};
+use super::{OpenedCluster, RunToReplay, ScreenFiles, Screenshot, recording_to_script};
 use crate::cluster::backend::ClusterBackend;
 use crate::cluster::session::{REPLAY_MOST, Recording, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
 use crate::store::error::{FileError, UnsupportedError};
-use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
 use crate::store::host::{check_replaceable, write_new_export};
 
-impl<S: Store> ExportFiles for SimulatedFiles<S> {
-    fn share_run(&mut self, world: &mut ClusterBackend, pose: Pose) -> Option<String> {
+impl ScreenFiles {
+    /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
+    pub(crate) fn share_run(&mut self, world: &mut ClusterBackend, pose: Pose) -> Option<String> {
         let world = world.as_simulated()?;
         if self.runs_user_programs() {
             return None;
@@ -50,7 +50,12 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
         encode_for_students(SharedMaterial::Commands(Box::new(Shared { begun, script }))).ok()
     }
 
-    fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError> {
+    /// Returns a share code for the start of the run and its commands.
+    pub(crate) fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::SharingRealCluster.into());
+        }
+
         if self.runs_user_programs() {
             return Err(UnsupportedError::SharingPrograms.into());
         }
@@ -71,17 +76,23 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
         Ok(encode_for_students(SharedMaterial::Commands(Box::new(shared)))?)
     }
 
-    fn share_state(&mut self, world: &mut ClusterBackend) -> Result<String, FileError> {
+    /// Returns a share code for the current state, without the run that led to it.
+    pub(crate) fn share_state(&mut self, world: &mut ClusterBackend) -> Result<String, FileError> {
         let world = world.as_simulated().ok_or(UnsupportedError::SharingRealCluster)?;
         encode_save_as_share_code(self.build_save(world)?)
     }
 
-    fn write_script(
+    /// Writes the commands to a script. The solution of a task also records the `state` it has reached.
+    pub(crate) fn write_script(
         &mut self,
         name: &str,
         recording: Recording<'_>,
         state: Option<Fingerprint>,
     ) -> Result<WrittenOutput, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::ScriptOfRealCluster.into());
+        }
+
         let path = self.store.path(name, "ron");
         ExportKind::Text.check(&path)?;
 
@@ -100,7 +111,7 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
         if let Some(stored_script) = self.store.script(&path)
             && homework.has_same_task_and_student(&stored_script)
         {
-            check_replaceable(&self.store, &path, OutputKind::Solution)?;
+            check_replaceable(&*self.store, &path, OutputKind::Solution)?;
             homework.refuse_smaller_solution_once(&stored_script, &solution)?;
             overwrite = Overwrite::Replace;
         }
@@ -114,20 +125,30 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
             .write_output(OutputKind::Solution, &path, &text, overwrite)?)
     }
 
-    fn write_text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
-        write_new_export(&mut self.store, name, ExportKind::Text, text)
+    /// Writes a new text file.
+    pub(crate) fn write_text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::Writing.into());
+        }
+
+        write_new_export(&mut *self.store, name, ExportKind::Text, text)
     }
 
-    fn write_lecture(
+    /// Writes a Markdown lecture, and the save that it starts from.
+    pub(crate) fn write_lecture(
         &mut self,
         name: &str,
         exported: &ExportedLecture,
         overwrite: Overwrite,
     ) -> Result<WrittenOutput, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::OnlySaves.into());
+        }
+
         let path = self.store.path(name, "md");
         // The user is asked only about the lecture, and not about the save next to it.
         if let Some((save_name, _)) = &exported.start_save {
-            check_replaceable(&self.store, &path.with_file_name(save_name), OutputKind::Save)?;
+            check_replaceable(&*self.store, &path.with_file_name(save_name), OutputKind::Save)?;
         }
         let mut lecture = self
             .store
@@ -145,22 +166,32 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
         Ok(lecture)
     }
 
-    fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
+    /// Writes a picture of the screen.
+    pub(crate) fn write_screenshot(
+        &mut self,
+        name: &str,
+        screenshot: &Screenshot<'_>,
+    ) -> Result<PathBuf, FileError> {
         // The browser converts the SVG to a PNG file, so the name is used as it is.
         if screenshot.becomes_png {
             return Ok(self
                 .store
                 .write(Path::new(name), screenshot.svg, Overwrite::Ask)?);
         }
-        write_new_export(&mut self.store, name, ExportKind::Picture, screenshot.svg)
+        write_new_export(&mut *self.store, name, ExportKind::Picture, screenshot.svg)
     }
 
-    fn write_diagram(
+    /// Writes a space-time diagram of the run between two times.
+    pub(crate) fn write_diagram(
         &mut self,
         name: &str,
         run: RunToReplay<'_>,
         (from, to): (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::Writing.into());
+        }
+
         // The diagram is collected while a second cluster replays the run.
         let OpenedCluster { world, title, .. } = self.create_replay_cluster(run)?;
         let mut session = RewindableCluster::new(ClusterBackend::from(world.drawn(from, to)));
@@ -178,15 +209,20 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
             .as_simulated()
             .and_then(NarratedWorld::take_diagram);
         let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
-        write_new_export(&mut self.store, name, ExportKind::Picture, &svg)
+        write_new_export(&mut *self.store, name, ExportKind::Picture, &svg)
     }
 
-    fn write_animation(
+    /// Records a part of the run as an animated image or a terminal recording.
+    pub(crate) fn write_animation(
         &mut self,
         name: &str,
         run: RunToReplay<'_>,
         shot: Shot,
     ) -> Result<PathBuf, FileError> {
+        if self.shows_real_cluster() {
+            return Err(UnsupportedError::Writing.into());
+        }
+
         if self.runs_user_programs() {
             return Err(UnsupportedError::RecordingPrograms.into());
         }
@@ -206,12 +242,11 @@ impl<S: Store> ExportFiles for SimulatedFiles<S> {
         Ok(self.store.write(&path, &text, Overwrite::Ask)?)
     }
 
-    fn send_speaker_notes(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
+    /// Shows the speaker notes of a lecture in another window.
+    pub(crate) fn send_speaker_notes(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
         self.store.inform_speaker(notes).map_err(FileError::from)
     }
-}
 
-impl<S: Store> SimulatedFiles<S> {
     /// Creates a second cluster at the start of the current run, in which `run` can be replayed.
     fn create_replay_cluster(&self, run: RunToReplay<'_>) -> Result<OpenedCluster, FileError> {
         let mut opened = self.create_cluster(&self.begun, HostKind::Inline)?;

@@ -1,4 +1,4 @@
-//! How [`SimulatedFiles`] opens a cluster and makes it the current one.
+//! How [`ScreenFiles`] opens a cluster and makes it the current one.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +13,16 @@ use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::{Settings, Simulation, WorldError, WorldOptions, stored_nodes_of};
 
 use super::runs::continued;
-use super::{Homework, SimulatedFiles, Store};
+use super::{Homework, OpenedCluster, ScreenFiles};
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cluster};
 use crate::store::error::{FileError, TaskActionError};
-use crate::store::files::OpenedCluster;
 use crate::store::open::{DEFAULT_NODE_COUNT, OpenError};
 use crate::store::typed_path::quote_typed_path;
 
 type OpenClusterResult = Result<OpenedCluster, FileError>;
 
-impl<S: Store> SimulatedFiles<S> {
+impl ScreenFiles {
     /// Opens a new cluster, an included scene or a save as the start of a run.
     pub(super) fn open_start(&mut self, start: Begun) -> OpenClusterResult {
         let opened = self.create_cluster(&start, self.host)?;
@@ -128,7 +127,7 @@ impl<S: Store> SimulatedFiles<S> {
 
     /// Starts a task from its beginning, in the variant of the current student.
     pub(super) fn open_task_text(&mut self, text: TaskText) -> OpenClusterResult {
-        let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&self.store);
+        let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&*self.store);
         self.open_homework(homework.start(), homework)
     }
 
@@ -139,7 +138,7 @@ impl<S: Store> SimulatedFiles<S> {
 
         let homework = current
             .variant_for_student(student.trim())?
-            .with_reminder(&self.store);
+            .with_reminder(&*self.store);
         self.open_homework(homework.start(), homework)
     }
 

@@ -1,36 +1,39 @@
-//! How [`SimulatedFiles`] applies the rules of the current task.
+//! How [`ScreenFiles`] applies the rules of the current task.
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::teaching::homework::permit::AttemptedCommands;
 
-use super::{Homework, SimulatedFiles, Store};
+use super::{Homework, Repeat, ScreenFiles};
 use crate::cluster::session::Recording;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskActionError};
-use crate::store::files::{Repeat, TaskFiles};
 
-impl<S: Store> TaskFiles for SimulatedFiles<S> {
-    fn task_end_time(&self) -> Option<VirtualTime> {
+impl ScreenFiles {
+    /// Returns the time at which the current task ends, or `None` without a task.
+    pub(crate) fn task_end_time(&self) -> Option<VirtualTime> {
         let task = &self.task.as_ref()?.task;
         let start_time = task.start.image.now;
         Some(start_time.after(task.time))
     }
 
-    fn has_private_answers(&self) -> bool {
+    /// True if the current task has a teacher's answers, so that a share code has only its handout.
+    pub(crate) fn has_private_answers(&self) -> bool {
         self.task
             .as_ref()
             .is_some_and(|homework| homework.text.has_private_answers())
     }
 
-    fn take_run_to_repeat(&mut self) -> Option<Repeat> {
+    /// Takes the run that must be replayed when the user continues a task. Later calls return `None`.
+    pub(crate) fn take_run_to_repeat(&mut self) -> Option<Repeat> {
         self.task.as_mut()?.run_to_repeat.take()
     }
 
-    fn permitted_command_kinds(&self) -> Option<Vec<CommandKind>> {
+    /// Returns the kinds of commands that are permitted, or `None` if all are.
+    pub(crate) fn permitted_command_kinds(&self) -> Option<Vec<CommandKind>> {
         // A log describes a run that has already happened, so no command can change it.
         if self.is_replaying_log() && self.runs_user_programs() {
             return Some(Vec::new());
@@ -40,7 +43,9 @@ impl<S: Store> TaskFiles for SimulatedFiles<S> {
         Some(homework.task.permit.clone())
     }
 
-    fn check_commands_permitted(
+    /// Checks that the current task permits the commands of a typed line, after the user has already
+    /// given `used_count` commands.
+    pub(crate) fn check_commands_permitted(
         &self,
         attempt: AttemptedCommands<'_>,
         used_count: usize,
@@ -64,12 +69,14 @@ impl<S: Store> TaskFiles for SimulatedFiles<S> {
         Ok(())
     }
 
-    fn grade_for_task_panel(&mut self, recording: Recording<'_>) -> Option<Assignment> {
+    /// Grades the run, and returns the content of the task's panel, or `None` without a task.
+    pub(crate) fn grade_for_task_panel(&mut self, recording: Recording<'_>) -> Option<Assignment> {
         let homework = self.task.as_ref()?;
         homework.grade_recording(recording, &self.watcher).ok()
     }
 
-    fn grade_run(
+    /// Grades the run, because the user has asked for that.
+    pub(crate) fn grade_run(
         &mut self,
         recording: Recording<'_>,
         colon: CommandPrefix,
@@ -79,7 +86,8 @@ impl<S: Store> TaskFiles for SimulatedFiles<S> {
         Ok(assignment.to_task_progress(colon))
     }
 
-    fn store_answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
+    /// Stores the answer to a question, and returns a confirmation. Questions are numbered from 1.
+    pub(crate) fn store_answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
         let homework = self.task.as_mut().ok_or(TaskActionError::NothingToAnswer)?;
         let count = homework.answers.len();
         if count == 0 {
@@ -111,12 +119,14 @@ impl<S: Store> TaskFiles for SimulatedFiles<S> {
         Ok(format!("Answer {number} is stored"))
     }
 
-    fn load_course_progress(&self) -> Option<Result<String, FileError>> {
+    /// Returns the progress in the course, or `None` if nothing is stored.
+    pub(crate) fn load_course_progress(&self) -> Option<Result<String, FileError>> {
         let text = self.store.course_progress()?;
         Some(text.map_err(FileError::from))
     }
 
-    fn save_course_progress(&mut self, text: &str) -> Result<(), FileError> {
+    /// Stores the progress in the course.
+    pub(crate) fn save_course_progress(&mut self, text: &str) -> Result<(), FileError> {
         self.store.keep_course_progress(text).map_err(FileError::from)
     }
 }

@@ -39,11 +39,11 @@ impl Home {
         self.0.path().join(name).display().to_string()
     }
 
-    /// Starts a screen without a history of work, so that `SimulatedFiles` makes the automatic saves.
+    /// Starts a screen without a history of work, so that `ScreenFiles` makes the automatic saves.
     fn start_screen(&self, opening: Opening, student: Option<&str>) -> Screen {
-        let files = SimulatedFiles {
+        let files = ScreenFiles {
             student: student.map(str::to_owned),
-            ..SimulatedFiles::blank(self.save_folders(), HostKind::Inline)
+            ..ScreenFiles::blank(self.save_folders(), HostKind::Inline)
         };
         let start = Start {
             is_paused: true,

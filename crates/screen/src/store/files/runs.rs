@@ -4,7 +4,7 @@ use raft_play_files::save;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 
-use super::{Homework, SimulatedFiles, Store};
+use super::{Homework, ScreenFiles};
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::error::FileError;
 
@@ -49,7 +49,7 @@ fn load_start_save(start: &Begun) -> Option<Save> {
     }
 }
 
-impl<S: Store> SimulatedFiles<S> {
+impl ScreenFiles {
     /// Returns the state of the cluster, with its title, and with its notes or its solution.
     pub(super) fn build_save(&self, world: &mut NarratedWorld) -> Result<Save, FileError> {
         let solution = self
