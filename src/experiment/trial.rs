@@ -9,7 +9,8 @@ use raft_play_files::player::{CommandPlayer, PlayableCluster as _, PlayerStopRea
 use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save::Save;
 use raft_simulator::playground::{
-    CommandError, HostKind, ImageError, MachineVtable, RequestOutcome, Simulation, TimedCommand,
+    CommandError, HostKind, ImageError, MachineVtable, RequestOutcome, Simulation, StepTime as _,
+    TimedCommand,
 };
 
 use super::{Experiment, Measure};

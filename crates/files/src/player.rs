@@ -272,12 +272,12 @@ impl CommandPlayer {
 
             // Resume only if another step follows, so a violation in the final step still shows.
             if cluster.is_halted() {
-                cluster.resume_after_violation();
+                cluster.go_on();
             }
 
             match next_step {
                 NextPlayerStep::ExecuteEvent => {
-                    let has_stepped = cluster.execute_next_event();
+                    let has_stepped = cluster.step();
                     if !has_stepped {
                         return PlayerStopReason::Limit;
                     }
@@ -320,7 +320,7 @@ impl CommandPlayer {
 
         // If no event is left before that moment, go there directly.
         if let Some((target_time, event_count)) = target_moment
-            && !cluster.has_event_before_moment(target_time, event_count)
+            && !cluster.is_due_before(target_time, event_count)
         {
             if is_past_limit(target_time) {
                 return None;

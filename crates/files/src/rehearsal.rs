@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_simulator::playground::{
-    Checkpoint, ClusterView, Command, CommandError, Record, ServerNames, Simulation, TimedCommand,
+    Checkpoint, ClusterView, Command, CommandError, Record, ServerNames, Simulation, StepTime, TimedCommand,
 };
 
 pub(crate) use self::effect::has_delayed_effect;
@@ -270,7 +270,7 @@ impl Rehearsal {
 
     /// Resumes the cluster if a violation has halted it, and executes a command.
     pub(crate) fn resume_and_execute(&mut self, command: Command) -> Result<(), RehearsalError> {
-        self.resume_after_violation();
+        self.go_on();
 
         match self.execute_command(command) {
             Ok(()) => Ok(()),
@@ -423,7 +423,7 @@ impl Rehearsal {
 
     /// Returns the current time, and the number of events and scheduled commands executed at it.
     pub(crate) fn current_moment(&self) -> (VirtualTime, u32) {
-        (self.now(), self.executed_event_count_at_current_time())
+        (self.now(), self.carried_out())
     }
 
     /// Returns the cluster. The rehearsal does not record changes that are made through it.
@@ -488,22 +488,20 @@ impl Rehearsal {
     }
 }
 
-impl PlayableCluster for Rehearsal {
+impl StepTime for Rehearsal {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }
 
-    fn executed_event_count_at_current_time(&self) -> u32 {
-        self.progress
-            .schedule
-            .executed_event_count_at_current_time(&self.world)
+    fn carried_out(&self) -> u32 {
+        self.progress.schedule.carried_out(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
         self.progress.schedule.next_event_at(&self.world)
     }
 
-    fn execute_next_event(&mut self) -> bool {
+    fn step(&mut self) -> bool {
         let due_command = self
             .progress
             .schedule
@@ -521,9 +519,19 @@ impl PlayableCluster for Rehearsal {
     }
 
     fn advance_clock_to(&mut self, time: VirtualTime) {
-        PlayableCluster::advance_clock_to(&mut self.world, time);
+        self.world.advance_clock_to(time);
     }
 
+    fn is_halted(&self) -> bool {
+        self.world.is_halted()
+    }
+
+    fn go_on(&mut self) {
+        self.world.go_on();
+    }
+}
+
+impl PlayableCluster for Rehearsal {
     fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
         // Remember the leader first, because the command may stop it.
         let current_leader = find_latest_leader(&self.view_without_contents());
@@ -539,14 +547,6 @@ impl PlayableCluster for Rehearsal {
         self.progress.executed_commands.push(timed_command);
         self.replace_latest_records();
         Ok(())
-    }
-
-    fn is_halted(&self) -> bool {
-        self.world.is_halted()
-    }
-
-    fn resume_after_violation(&mut self) {
-        self.world.go_on();
     }
 
     fn snapshot(&mut self) -> ClusterView {

@@ -42,6 +42,7 @@ mod record;
 pub(crate) mod recording;
 mod settings;
 pub(crate) mod spacetime;
+mod step_time;
 pub(crate) mod timeline;
 mod trace;
 mod typed_world;
@@ -82,6 +83,7 @@ pub use self::recording::{
 };
 pub use self::settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
 pub use self::spacetime::Spacetime;
+pub use self::step_time::StepTime;
 pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
 pub use self::typed_world::World;
 #[doc(hidden)]

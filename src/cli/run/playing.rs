@@ -11,7 +11,7 @@ use raft_play_files::player::{CommandPlayer, PlayerStep, PlayerStopReason};
 use raft_play_labs::programs::Programs;
 use raft_play_labs::programs::observed::check_no_spawn_error;
 use raft_simulator::explain::phrases::format_count;
-use raft_simulator::playground::{Rewind, Simulation, TimedCommand};
+use raft_simulator::playground::{Simulation, StepTime as _, TimedCommand};
 
 use super::output::RunOutputWriter;
 use super::plan::RunTimeline;
@@ -204,7 +204,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
         // Events from before a command must not be credited to it, so they are printed first.
         let next_command = commands.get(self.executed.len());
         let is_command_next =
-            next_command.is_some_and(|command| !Rewind::is_due_before(world, command.at, command.after));
+            next_command.is_some_and(|command| !world.is_due_before(command.at, command.after));
         let is_batch_full = event_count.is_multiple_of(EVENTS_PER_BATCH);
 
         if is_command_next || is_batch_full {

@@ -122,7 +122,7 @@ impl PlaybackGoal {
     pub(super) fn update_and_check_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         let is_reached = match self {
             Self::Moment { time, event_count } => {
-                cluster.now() >= *time && !cluster.has_event_before_moment(*time, *event_count)
+                cluster.now() >= *time && !cluster.is_due_before(*time, *event_count)
             }
             Self::Events { remaining } => *remaining == 0,
             Self::Condition(awaited) => awaited.check_condition(cluster),

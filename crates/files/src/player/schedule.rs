@@ -3,9 +3,7 @@
 use std::collections::VecDeque;
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::playground::{Simulation, TimedCommand};
-
-use super::PlayableCluster;
+use raft_simulator::playground::{Simulation, StepTime as _, TimedCommand};
 
 /// The scheduled commands of a world.
 #[derive(Clone, Debug, Default)]
@@ -59,7 +57,7 @@ impl CommandSchedule {
     }
 
     /// Returns the number of events and scheduled commands that were executed at the current time.
-    pub fn executed_event_count_at_current_time(&self, world: &Simulation) -> u32 {
+    pub fn carried_out(&self, world: &Simulation) -> u32 {
         let commands_at_current_time = if self.last_taken_at == world.now() {
             self.taken_count
         } else {
@@ -75,7 +73,7 @@ impl CommandSchedule {
         if world.is_halted() {
             return None;
         }
-        let has_earlier_event = PlayableCluster::has_event_before_moment(world, command.at, command.after);
+        let has_earlier_event = world.is_due_before(command.at, command.after);
         if has_earlier_event {
             return None;
         }

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, VirtualTime};
-use raft_simulator::playground::{ClusterView, Command, Condition, NodeView, Requests, RoleView};
+use raft_simulator::playground::{
+    ClusterView, Command, Condition, NodeView, Requests, RoleView, StepTime as _,
+};
 
 use super::{Rehearsal, RehearsalError};
 use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, parse_link_if_no_messages};
@@ -193,7 +195,7 @@ pub fn run_ahead_to_find_last_change<S: PlayableCluster, E>(
 
     let mut previous_state = capture_visible_state(&view, cluster);
     let mut last_change_time = cluster.now();
-    let mut last_change_event_count = cluster.executed_event_count_at_current_time();
+    let mut last_change_event_count = cluster.carried_out();
 
     while let Some(next_event_time) = cluster.next_event_at() {
         let has_settled = next_event_time > last_change_time.after(quiet_period);
@@ -217,7 +219,7 @@ pub fn run_ahead_to_find_last_change<S: PlayableCluster, E>(
         if state != previous_state {
             previous_state = state;
             last_change_time = cluster.now();
-            last_change_event_count = cluster.executed_event_count_at_current_time();
+            last_change_event_count = cluster.carried_out();
         }
     }
     Ok((last_change_time, last_change_event_count))

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::playground::{Command, MessageId, Moment, TimedCommand};
+use raft_simulator::playground::{Command, MessageId, Moment, StepTime as _, TimedCommand};
 use serde::{Deserialize, Serialize};
 
 use crate::included;

@@ -8,7 +8,7 @@ use raft_simulator::explain::TraceFacts;
 use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{
     ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind, MachineVtable,
-    Requests, Rewind,
+    Requests, Rewind, StepTime,
 };
 
 use super::machine::StateMachineFacts;
@@ -326,9 +326,7 @@ impl ClusterBackend {
     }
 }
 
-impl Rewind for ClusterBackend {
-    type Checkpoint = BackendCheckpoint;
-
+impl StepTime for ClusterBackend {
     fn now(&self) -> VirtualTime {
         with_either!(self, world => world.now())
     }
@@ -349,24 +347,24 @@ impl Rewind for ClusterBackend {
         with_either!(self, world => world.go_on());
     }
 
+    fn step(&mut self) -> bool {
+        with_either!(self, world => world.step())
+    }
+
+    fn advance_clock_to(&mut self, time: VirtualTime) {
+        with_either!(self, world => world.advance_clock_to(time));
+    }
+}
+
+impl Rewind for ClusterBackend {
+    type Checkpoint = BackendCheckpoint;
+
     fn happened(&self) -> u64 {
         with_either!(self, world => world.happened())
     }
 
     fn told(&mut self) -> u64 {
         with_either!(self, world => world.told())
-    }
-
-    fn step(&mut self) -> bool {
-        with_either!(self, world => world.step())
-    }
-
-    fn run_until(&mut self, until: VirtualTime) {
-        with_either!(self, world => world.run_until(until));
-    }
-
-    fn run_into(&mut self, time: VirtualTime, events: u32) {
-        with_either!(self, world => world.run_into(time, events));
     }
 
     fn goes_on(&mut self) -> bool {

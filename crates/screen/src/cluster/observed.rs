@@ -17,7 +17,7 @@ use raft_server::{NodeState, Summary};
 use raft_simulator::check::Property;
 use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{
-    ClientsView, ClusterView, Command, CommandError, HostKind, NodeView, Rewind, RoleView,
+    ClientsView, ClusterView, Command, CommandError, HostKind, NodeView, Rewind, RoleView, StepTime,
 };
 
 use super::backend::Banner;
@@ -160,9 +160,7 @@ fn to_node_state(node: &NodeView) -> NodeState {
     }
 }
 
-impl Rewind for ObservedWorld {
-    type Checkpoint = ObservedView;
-
+impl StepTime for ObservedWorld {
     fn now(&self) -> VirtualTime {
         self.view.now
     }
@@ -184,16 +182,6 @@ impl Rewind for ObservedWorld {
         self.view.violation = None;
     }
 
-    /// Returns the number of observations so far, including the forgotten ones.
-    fn happened(&self) -> u64 {
-        self.view.forgotten_count + self.view.applied_count as u64
-    }
-
-    /// Returns the number of story lines so far.
-    fn told(&mut self) -> u64 {
-        self.view.line_count
-    }
-
     fn step(&mut self) -> bool {
         if self.view.is_halted {
             return false;
@@ -207,20 +195,23 @@ impl Rewind for ObservedWorld {
         true
     }
 
-    fn run_until(&mut self, until: VirtualTime) {
-        self.run_into(until, u32::MAX);
-    }
-
-    fn run_into(&mut self, time: VirtualTime, events: u32) {
-        while self.is_due_before(time, events) {
-            let has_stepped = self.step();
-            if !has_stepped {
-                return;
-            }
-        }
-
+    fn advance_clock_to(&mut self, time: VirtualTime) {
         // Time must not pass `known_until`, because observations after it can still arrive.
         self.view.advance_time_to(time.min(self.known_until));
+    }
+}
+
+impl Rewind for ObservedWorld {
+    type Checkpoint = ObservedView;
+
+    /// Returns the number of observations so far, including the forgotten ones.
+    fn happened(&self) -> u64 {
+        self.view.forgotten_count + self.view.applied_count as u64
+    }
+
+    /// Returns the number of story lines so far.
+    fn told(&mut self) -> u64 {
+        self.view.line_count
     }
 
     fn goes_on(&mut self) -> bool {

@@ -37,8 +37,8 @@ use raft_play_files::teaching::possible;
 use raft_simulator::explain::attribute_commands_to_script;
 use raft_simulator::explain::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
-    Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, Rewind as _, StoryLine,
-    Timeline,
+    Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, Rewind as _, StepTime as _,
+    StoryLine, Timeline,
 };
 
 use self::moment_preview::MomentPreview;

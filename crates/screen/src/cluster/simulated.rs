@@ -15,7 +15,7 @@ use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Simulation, Spacetime, TimedCommand, TraceEvent, WorldError, WorldOptions,
+    Simulation, Spacetime, StepTime, TimedCommand, TraceEvent, WorldError, WorldOptions,
 };
 
 use super::backend::Banner;
@@ -323,16 +323,14 @@ impl NarratedWorld {
     }
 }
 
-impl Rewind for NarratedWorld {
-    type Checkpoint = NarratedCheckpoint;
-
+impl StepTime for NarratedWorld {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }
 
     /// Scheduled commands are counted like events.
     fn carried_out(&self) -> u32 {
-        self.schedule.executed_event_count_at_current_time(&self.world)
+        self.schedule.carried_out(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
@@ -347,16 +345,6 @@ impl Rewind for NarratedWorld {
         self.world.go_on();
     }
 
-    fn happened(&self) -> u64 {
-        self.world.happened()
-    }
-
-    /// Returns the number of story lines so far.
-    fn told(&mut self) -> u64 {
-        self.narrate_new_records();
-        self.line_count
-    }
-
     fn step(&mut self) -> bool {
         let has_executed_command = self.execute_due_command();
         if has_executed_command {
@@ -365,20 +353,22 @@ impl Rewind for NarratedWorld {
         self.world.step()
     }
 
-    fn run_until(&mut self, until: VirtualTime) {
-        self.run_into(until, u32::MAX);
+    fn advance_clock_to(&mut self, time: VirtualTime) {
+        self.world.advance_clock_to(time);
+    }
+}
+
+impl Rewind for NarratedWorld {
+    type Checkpoint = NarratedCheckpoint;
+
+    fn happened(&self) -> u64 {
+        self.world.happened()
     }
 
-    fn run_into(&mut self, time: VirtualTime, events: u32) {
-        while self.is_due_before(time, events) {
-            let has_stepped = self.step();
-            if !has_stepped {
-                return;
-            }
-        }
-
-        // No event is left, so this only moves time forward.
-        self.world.run_into(time, 0);
+    /// Returns the number of story lines so far.
+    fn told(&mut self) -> u64 {
+        self.narrate_new_records();
+        self.line_count
     }
 
     /// Returns false if the user has stopped the long work. Also converts trace records into lines

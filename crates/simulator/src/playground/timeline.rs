@@ -24,54 +24,18 @@ use raft_consensus::types::VirtualTime;
 use self::branch::TimelineCheckpoint;
 use super::command::{Command, TimedCommand};
 use super::host::HostKind;
+use super::step_time::StepTime;
 
 /// The operations of a world that time travel needs.
-pub trait Rewind {
+pub trait Rewind: StepTime {
     /// A copy of the world's state.
     type Checkpoint;
-
-    /// Returns the virtual time.
-    fn now(&self) -> VirtualTime;
-
-    /// Returns the number of events executed at the current time.
-    fn carried_out(&self) -> u32;
-
-    /// Returns the time of the next event, or `None` if no event is scheduled.
-    fn next_event_at(&self) -> Option<VirtualTime>;
-
-    /// True if a violation has stopped time.
-    fn is_halted(&self) -> bool;
-
-    /// Lets time continue after a violation.
-    fn go_on(&mut self);
 
     /// Returns the number of trace records so far. It estimates how long a replay takes.
     fn happened(&self) -> u64;
 
     /// Returns the number of records so far that the user can jump to. [`Timeline::go_past`] counts these.
     fn told(&mut self) -> u64;
-
-    /// Executes the next event. Returns false if no event is scheduled, or if a violation has
-    /// stopped time.
-    fn step(&mut self) -> bool;
-
-    /// Executes all events up to and including `until`, and moves time there. Stops early at a
-    /// violation.
-    fn run_until(&mut self, until: VirtualTime);
-
-    /// Executes all events before `time` and the first `events` at `time`, and moves time there.
-    /// Stops early at a violation.
-    fn run_into(&mut self, time: VirtualTime, events: u32);
-
-    /// True if the next event is before `time`, or is one of the first `events` at `time`.
-    fn is_due_before(&self, time: VirtualTime, events: u32) -> bool {
-        match self.next_event_at() {
-            Some(at) if at == time && self.now() == time => self.carried_out() < events,
-            Some(at) if at == time => events > 0,
-            Some(at) => at < time,
-            None => false,
-        }
-    }
 
     /// Called after every [`PORTION`] of events of a long run. Returns false to stop the run.
     fn goes_on(&mut self) -> bool {
@@ -606,7 +570,7 @@ fn run_inline<W: Rewind, T>(world: &mut W, action: impl FnOnce(&mut W) -> T) -> 
     result
 }
 
-/// Like [`Rewind::run_into`], but asks [`Rewind::goes_on`] after every portion of events. Returns
+/// Like [`StepTime::run_into`], but asks [`Rewind::goes_on`] after every portion of events. Returns
 /// false if it stopped the run.
 fn run_cancellably_to<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> bool {
     let mut events_in_portion: u32 = 0;

@@ -70,7 +70,7 @@ use super::program::WrongStep;
 use super::random::RandomSource;
 use super::record::{Record, Timer, TraceEvent};
 use super::settings::{DiskSettings, Settings, Span};
-use super::timeline::Rewind;
+use super::step_time::StepTime as _;
 use super::trace::TraceBuffer;
 use crate::check::Violation;
 use crate::explain::faults::FaultKind;

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
-use raft_simulator::playground::{Command, CommandError, PORTION, Rewind as _, TimedCommand};
+use raft_simulator::playground::{Command, CommandError, PORTION, Rewind as _, StepTime as _, TimedCommand};
 
 use super::{REPLAY_MOST, RewindableCluster};
 

@@ -7,7 +7,7 @@ use raft_play_files::language::{WAIT_MAX, awaited_clock_time};
 use raft_play_files::lesson::Condition;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::RunSegment;
-use raft_simulator::playground::Rewind as _;
+use raft_simulator::playground::StepTime as _;
 
 use super::play::SessionPlayerAdapter;
 use super::{RewindableCluster, Ticked};

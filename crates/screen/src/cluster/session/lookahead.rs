@@ -6,7 +6,7 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::language::WaitCommand;
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
 use raft_play_files::rehearsal::{default_effect_duration, run_ahead_to_find_last_change};
-use raft_simulator::playground::{ClusterView, Command, CommandError, Rewind as _, TimedCommand};
+use raft_simulator::playground::{ClusterView, Command, CommandError, Rewind as _, StepTime, TimedCommand};
 
 use super::moment_preview::with_scratch_world;
 use super::{RewindableCluster, WaitOutcome};
@@ -141,12 +141,12 @@ struct LookaheadCluster<'a> {
     commands: &'a [TimedCommand],
 }
 
-impl PlayableCluster for LookaheadCluster<'_> {
+impl StepTime for LookaheadCluster<'_> {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }
 
-    fn executed_event_count_at_current_time(&self) -> u32 {
+    fn carried_out(&self) -> u32 {
         self.world.carried_out()
     }
 
@@ -154,7 +154,7 @@ impl PlayableCluster for LookaheadCluster<'_> {
         self.world.next_event_at()
     }
 
-    fn execute_next_event(&mut self) -> bool {
+    fn step(&mut self) -> bool {
         self.world.step()
     }
 
@@ -162,16 +162,18 @@ impl PlayableCluster for LookaheadCluster<'_> {
         self.world.run_into(time, 0);
     }
 
-    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.world.command(command)
-    }
-
     fn is_halted(&self) -> bool {
         self.world.is_halted()
     }
 
-    fn resume_after_violation(&mut self) {
+    fn go_on(&mut self) {
         self.world.go_on();
+    }
+}
+
+impl PlayableCluster for LookaheadCluster<'_> {
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
+        self.world.command(command)
     }
 
     fn snapshot(&mut self) -> ClusterView {

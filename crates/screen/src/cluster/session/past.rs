@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::past::{PastBranch, Pose, Position};
 use raft_play_files::save::{Fingerprint, Past};
-use raft_simulator::playground::{Branch, BranchId, HostKind, Moment, Rewind as _};
+use raft_simulator::playground::{Branch, BranchId, HostKind, Moment, Rewind as _, StepTime as _};
 
 use super::run::WallTimeLimit;
 use super::travel::Bookmark;

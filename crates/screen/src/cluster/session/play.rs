@@ -3,7 +3,9 @@
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
-use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, Rewind as _, TimedCommand};
+use raft_simulator::playground::{
+    ClusterView, Command, CommandError, HostKind, Rewind as _, StepTime, TimedCommand,
+};
 
 use super::RewindableCluster;
 
@@ -64,12 +66,12 @@ impl RewindableCluster {
     }
 }
 
-impl PlayableCluster for SessionPlayerAdapter<'_> {
+impl StepTime for SessionPlayerAdapter<'_> {
     fn now(&self) -> VirtualTime {
         self.0.world.now()
     }
 
-    fn executed_event_count_at_current_time(&self) -> u32 {
+    fn carried_out(&self) -> u32 {
         self.0.world.carried_out()
     }
 
@@ -77,7 +79,7 @@ impl PlayableCluster for SessionPlayerAdapter<'_> {
         self.0.next_step_at()
     }
 
-    fn execute_next_event(&mut self) -> bool {
+    fn step(&mut self) -> bool {
         let has_stepped = self.0.timeline.step(&mut self.0.world);
         self.0.check_note_condition();
         has_stepped
@@ -87,18 +89,20 @@ impl PlayableCluster for SessionPlayerAdapter<'_> {
         self.0.timeline.run_into(&mut self.0.world, time, 0);
     }
 
-    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
-        // The lines so far must not be credited to the script.
-        self.0.collect_story_lines();
-        self.0.execute_scripted_command(command)
-    }
-
     fn is_halted(&self) -> bool {
         self.0.world.is_halted()
     }
 
-    fn resume_after_violation(&mut self) {
+    fn go_on(&mut self) {
         self.0.world.go_on();
+    }
+}
+
+impl PlayableCluster for SessionPlayerAdapter<'_> {
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
+        // The lines so far must not be credited to the script.
+        self.0.collect_story_lines();
+        self.0.execute_scripted_command(command)
     }
 
     fn snapshot(&mut self) -> ClusterView {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::NarratedLine;
-use raft_simulator::playground::{Command, Rewind as _, TimedCommand};
+use raft_simulator::playground::{Command, Rewind as _, StepTime as _, TimedCommand};
 
 use super::RewindableCluster;
 use crate::cluster::backend::ClusterBackend;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
-use raft_simulator::playground::{Rewind as _, Timeline};
+use raft_simulator::playground::{Rewind as _, StepTime as _, Timeline};
 
 use super::{LiveClusterState, RewindableCluster};
 use crate::cluster::clock::Clock;

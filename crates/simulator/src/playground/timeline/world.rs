@@ -5,12 +5,11 @@ use raft_consensus::types::VirtualTime;
 use super::Rewind;
 use crate::playground::command::Command;
 use crate::playground::host::HostKind;
+use crate::playground::step_time::StepTime;
 use crate::playground::typed_world::World;
 use crate::playground::world::{Checkpoint, Simulation};
 
-impl Rewind for Simulation {
-    type Checkpoint = Checkpoint;
-
+impl StepTime for Simulation {
     fn now(&self) -> VirtualTime {
         self.now()
     }
@@ -31,15 +30,6 @@ impl Rewind for Simulation {
         self.go_on();
     }
 
-    fn happened(&self) -> u64 {
-        self.happened()
-    }
-
-    /// The user can go to every record of the trace.
-    fn told(&mut self) -> u64 {
-        self.happened()
-    }
-
     fn step(&mut self) -> bool {
         self.step()
     }
@@ -50,6 +40,23 @@ impl Rewind for Simulation {
 
     fn run_into(&mut self, time: VirtualTime, events: u32) {
         self.run_into(time, events);
+    }
+
+    fn advance_clock_to(&mut self, time: VirtualTime) {
+        self.run_into(time, 0);
+    }
+}
+
+impl Rewind for Simulation {
+    type Checkpoint = Checkpoint;
+
+    fn happened(&self) -> u64 {
+        self.happened()
+    }
+
+    /// The user can go to every record of the trace.
+    fn told(&mut self) -> u64 {
+        self.happened()
     }
 
     fn repeat(&mut self, command: &Command) {
@@ -78,28 +85,46 @@ impl Rewind for Simulation {
     }
 }
 
-impl<M> Rewind for World<M> {
-    type Checkpoint = Checkpoint;
-
+impl<M> StepTime for World<M> {
     fn now(&self) -> VirtualTime {
-        <Simulation as Rewind>::now(self)
+        Simulation::now(self)
     }
 
     fn carried_out(&self) -> u32 {
-        <Simulation as Rewind>::carried_out(self)
+        Simulation::carried_out(self)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        <Simulation as Rewind>::next_event_at(self)
+        Simulation::next_event_at(self)
     }
 
     fn is_halted(&self) -> bool {
-        <Simulation as Rewind>::is_halted(self)
+        Simulation::is_halted(self)
     }
 
     fn go_on(&mut self) {
-        <Simulation as Rewind>::go_on(self);
+        Simulation::go_on(self);
     }
+
+    fn step(&mut self) -> bool {
+        Simulation::step(self)
+    }
+
+    fn run_until(&mut self, until: VirtualTime) {
+        Simulation::run_until(self, until);
+    }
+
+    fn run_into(&mut self, time: VirtualTime, events: u32) {
+        Simulation::run_into(self, time, events);
+    }
+
+    fn advance_clock_to(&mut self, time: VirtualTime) {
+        self.run_into(time, 0);
+    }
+}
+
+impl<M> Rewind for World<M> {
+    type Checkpoint = Checkpoint;
 
     fn happened(&self) -> u64 {
         <Simulation as Rewind>::happened(self)
@@ -107,18 +132,6 @@ impl<M> Rewind for World<M> {
 
     fn told(&mut self) -> u64 {
         <Simulation as Rewind>::told(self)
-    }
-
-    fn step(&mut self) -> bool {
-        <Simulation as Rewind>::step(self)
-    }
-
-    fn run_until(&mut self, until: VirtualTime) {
-        <Simulation as Rewind>::run_until(self, until);
-    }
-
-    fn run_into(&mut self, time: VirtualTime, events: u32) {
-        <Simulation as Rewind>::run_into(self, time, events);
     }
 
     fn repeat(&mut self, command: &Command) {

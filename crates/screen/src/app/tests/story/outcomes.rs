@@ -14,7 +14,7 @@ use raft_simulator::explain::story::{
 use raft_simulator::explain::{LifelineRole, LifelineServerState, RequestAnswer, RequestContent};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    BarEnd, ClusterView, Command, Condition, NodeView, Rewind as _, RoleView, TimedCommand,
+    BarEnd, ClusterView, Command, Condition, NodeView, RoleView, StepTime as _, TimedCommand,
 };
 
 use crate::cluster::backend::ClusterBackend;

@@ -10,7 +10,7 @@ use raft_simulator::explain::story::{RequestStatus, RowContent, RowEventKind};
 use raft_simulator::explain::{RequestContent, StoryEvent};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    ClusterView, Record, Rewind as _, Simulation, TimedCommand, TraceEvent, World,
+    ClusterView, Record, Simulation, StepTime as _, TimedCommand, TraceEvent, World,
 };
 
 use crate::app::tests::story::outcomes::actions::action;

@@ -15,7 +15,7 @@ use raft_play_files::teaching::without::Harm;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::RowContent;
 use raft_simulator::playground::{
-    ClusterView, Command, DiskSettings, HostKind, MachineVtable, Rewind as _, Simulation, TimedCommand,
+    ClusterView, Command, DiskSettings, HostKind, MachineVtable, Simulation, StepTime as _, TimedCommand,
     WorldImage,
 };
 
