@@ -91,7 +91,9 @@ impl ReplayFindings {
 
             if alone == Recurrence::Identical && !is_repair {
                 let blameless_lines = &findings.blameless_lines | &lines;
-                let is_blameless = matches!(together, Recurrence::Identical | Recurrence::Similar)
+                let is_recorded = draft.steps.iter().any(|step| lines.contains(&step.line));
+                let is_blameless = !is_recorded
+                    || matches!(together, Recurrence::Identical | Recurrence::Similar)
                     || outcome.find_in_replay(&mut replayer, &blameless_lines) == Recurrence::Identical;
                 if is_blameless {
                     findings.blameless_lines = blameless_lines;

@@ -300,30 +300,37 @@ impl PlayedRun {
         other_rows.remove(position);
         coverage.blamed_commands += 1;
 
-        // A similar outcome, such as another stale read, can come by chance. So only the same one counts.
         let real_line = &self.story[last_line];
-        let has_outcome = |replay: &Story| {
+        let has_same_line = |replay: &Story| {
             let mut lines = replay.iter();
             lines.any(|line| line.at == real_line.at && line.long == real_line.long)
         };
+        let has_claims = |replay: &Story| {
+            let missing_claims = self.list_missing_claims(explanation, replay);
+            missing_claims.is_some_and(|claims| claims.is_empty())
+        };
         let replay = self.replay_without_rows(&[blamed_row], last_line);
-        let missing_claims = self.list_missing_claims(explanation, &replay);
-        if !has_outcome(&replay) || !missing_claims.is_some_and(|claims| claims.is_empty()) {
+        if !has_same_line(&replay) || !has_claims(&replay) {
             return None;
         }
 
         // Another fault can have stood in for it. So leave out as many others as the outcome can spare.
         other_rows.sort_by_key(|row| self.has_step_in_row(explanation, *row));
-        let mut spared_rows = Vec::new();
-        for row in other_rows {
-            spared_rows.push(row);
-            if !has_outcome(&self.replay_without_rows(&spared_rows, last_line)) {
-                spared_rows.pop();
+        let can_be_spared = |has_outcome: &dyn Fn(&Story) -> bool| {
+            let mut spared_rows = Vec::new();
+            for &row in &other_rows {
+                spared_rows.push(row);
+                if !has_outcome(&self.replay_without_rows(&spared_rows, last_line)) {
+                    spared_rows.pop();
+                }
             }
-        }
+            spared_rows.push(blamed_row);
+            has_outcome(&self.replay_without_rows(&spared_rows, last_line))
+        };
 
-        spared_rows.push(blamed_row);
-        let is_harmless = has_outcome(&self.replay_without_rows(&spared_rows, last_line));
+        // One run in which the command decides the outcome shows that it is a cause. The two searches
+        // try different runs, because either can meet a stale read, say, that has come by chance.
+        let is_harmless = can_be_spared(&has_claims) && can_be_spared(&has_same_line);
         is_harmless.then(|| "the blamed command is harmless".to_owned())
     }
 
@@ -449,8 +456,9 @@ fn the_first_of_two_wipes_of_one_disk_is_not_blamed() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn a_command_is_not_blamed_because_of_shifted_timing() {
-    judge_random_runs(1653..1654);
-    judge_random_runs(1967..1968);
+    for seed in [861, 1653, 1967] {
+        judge_random_runs(seed..seed + 1);
+    }
 }
 
 #[test]
