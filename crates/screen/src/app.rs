@@ -141,7 +141,7 @@ impl App {
     /// [`drain_journal`](Self::drain_journal).
     pub fn keep_journal(&mut self) {
         self.workspace.toast_state.journal = Some(Vec::new());
-        self.workspace.session.keep_journal();
+        self.workspace.session.story_mut().begin_log();
     }
 
     /// Returns the journal lines since the last call. Empty if no journal is kept.

@@ -15,7 +15,7 @@ use self::autosave::AutosaveState;
 use self::pending::{AppRequest, BackgroundSave, PendingHostOutput, PendingRunReplay};
 use self::toast::ToastState;
 use crate::cluster::backend::ClusterBackend;
-use crate::cluster::session::{RewindableCluster, SessionHistoryRecovery};
+use crate::cluster::session::{RewindableCluster, SessionHistoryRecovery, TimeRunner};
 use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
 use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
@@ -145,13 +145,12 @@ impl Workspace {
 
         let mut session = RewindableCluster::new(world);
         if self.toast_state.journal.is_some() {
-            session.keep_journal();
+            session.story_mut().begin_log();
         }
 
         let previous_session = std::mem::replace(&mut self.session, session);
         self.session.take_over(previous_session);
         self.session.sync_files();
-        self.session.end_at(self.files.task_end_time());
     }
 
     /// Clears the parts of the view that refer to the previous cluster, and pauses.
@@ -214,7 +213,22 @@ impl Workspace {
         self.recovery.is_none()
             && !self.view.is_held()
             && self.view.pace != Pace::Paused
-            && self.session.is_alive()
+            && self.can_time_continue()
+    }
+
+    /// True if something can still happen in the cluster, and no task has ended.
+    pub(crate) fn can_time_continue(&self) -> bool {
+        self.session.is_alive() && !self.is_task_over()
+    }
+
+    /// True if the time of the current task is used up.
+    pub(crate) fn is_task_over(&self) -> bool {
+        self.session.has_reached(self.files.task_end_time())
+    }
+
+    /// Returns a runner that stops time at the end of the current task.
+    pub(crate) fn time_runner(&mut self) -> TimeRunner<'_> {
+        self.session.runner().ending_at(self.files.task_end_time())
     }
 
     /// Asks the host to exit, without checking for unsaved work.

@@ -182,7 +182,7 @@ impl FreePlay {
             self.first_steps.is_none() && (cx.view.notes.current > 0 || cx.view.notes.is_answered);
         let has_begun = cx.session.current_point() != cx.session.first_point();
         let is_own_run = (has_begun && !has_turned) || self.playback.has_left_note(cx);
-        cx.session.set_at_note(!is_own_run);
+        cx.session.story_mut().is_at_note = !is_own_run;
     }
 
     /// Shows the next note or first-steps hint if the current one is over. Must be called after the

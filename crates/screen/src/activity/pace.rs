@@ -103,7 +103,8 @@ impl SlidePace {
         let tick_count = TICKS_PER_FRAME_MAX.min(1 + extra_ticks);
 
         for _ in 0..tick_count {
-            let ticked = cx.session.tick(wall_time, self.choose_speed(cx));
+            let speed = self.choose_speed(cx);
+            let ticked = cx.time_runner().tick(wall_time, speed);
             if ticked != Ticked::RunsOn {
                 return ticked;
             }

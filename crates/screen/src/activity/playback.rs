@@ -598,8 +598,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             .move_cursor_to_decision_of(last_run.and_then(|run| run.decider));
 
         // The screen must not give away the answer to a later question.
-        cx.session
-            .set_asked_in_later_part(self.has_question_in_later_scene(position));
+        cx.session.story_mut().is_asked_in_later_part = self.has_question_in_later_scene(position);
 
         cx.view.notes = Notes {
             steps: self

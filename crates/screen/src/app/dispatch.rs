@@ -193,7 +193,7 @@ impl App {
             Action::TogglePresenter => cx.view.presents = !cx.view.presents,
             Action::ToggleFields => cx.view.shows_fields = !cx.view.shows_fields,
             Action::Zoom(pane) => cx.view.zoom = pane,
-            Action::Filter(text) => cx.session.show_only(Filter::new(&text)),
+            Action::Filter(text) => cx.session.story_mut().show_only(Filter::new(&text)),
             Action::OnMessage(verb) => messages::apply_message_verb(cx, verb),
             Action::ListOnly(id) => messages::toggle_message_server_filter(cx, id),
             Action::FoldMessages => messages::toggle_routine_messages(cx),

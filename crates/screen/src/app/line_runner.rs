@@ -16,7 +16,7 @@ use raft_simulator::playground::{BranchId, Command, Moment, Rewind as _};
 use super::App;
 use super::activity_handlers::{recovery, refresh, slides, time};
 use super::handlers::{refusal, travel};
-use crate::cluster::session::{RewindableCluster, WaitOutcome};
+use crate::cluster::session::{TimeRunner, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::{Action, TypedLine};
@@ -435,8 +435,8 @@ impl<'a> LineRunner<'a> {
     fn complete_previous_command(&mut self) {
         let position_before = self.run_position();
         let awaits_elections = false;
-        self.advance_cluster_and_report_stop(|session| {
-            session.run_until_commands_take_effect(awaits_elections)
+        self.advance_cluster_and_report_stop(|runner| {
+            runner.run_until_commands_take_effect(awaits_elections)
         });
 
         if self.run_position() != position_before && self.app.workspace.toast_state.is_at_prompt {
@@ -457,8 +457,8 @@ impl<'a> LineRunner<'a> {
         let timed_commands = &self.app.workspace.session.commands()[pending.first_index..];
         let commands = timed_commands.iter().map(|timed| &timed.command);
         let includes_election = pending.had_leader && effect_includes_elections(commands);
-        self.advance_cluster_and_report_stop(|session| {
-            session.run_until_commands_take_effect(includes_election)
+        self.advance_cluster_and_report_stop(|runner| {
+            runner.run_until_commands_take_effect(includes_election)
         });
     }
 
@@ -471,7 +471,7 @@ impl<'a> LineRunner<'a> {
     pub(super) fn run_until_settled(&mut self) {
         let follows_command = self.pending_commands().is_some();
         let start_line_count = self.app.workspace.session.world_mut().told();
-        self.advance_cluster_and_report_stop(|session| session.run_until_settled(follows_command));
+        self.advance_cluster_and_report_stop(|runner| runner.run_until_settled(follows_command));
 
         // A later `until` line may wait for something that has happened in this period.
         self.last_settling = if follows_command {
@@ -488,7 +488,7 @@ impl<'a> LineRunner<'a> {
     /// no time passes.
     fn advance_cluster_and_report_stop(
         &mut self,
-        run_session: impl FnOnce(&mut RewindableCluster) -> WaitOutcome,
+        run_session: impl FnOnce(&mut TimeRunner<'_>) -> WaitOutcome,
     ) {
         self.pending = None;
         let cx = &mut self.app.workspace;
@@ -503,7 +503,7 @@ impl<'a> LineRunner<'a> {
         travel::announce_new_branch(cx);
         if outcome == WaitOutcome::Stopped {
             cx.show_error("Time has stopped before the cluster has settled. `run` goes on");
-        } else if cx.session.is_over() {
+        } else if cx.is_task_over() {
             time::announce_end_of_task(cx);
         }
         self.refresh_and_collect_toasts();

@@ -21,7 +21,6 @@ use super::activity_handlers::{lecture, time};
 use super::handlers::{saving, travel};
 use super::line_runner::{LineError, LineRunner};
 use crate::activity::UserActivity;
-use crate::cluster::session::RewindableCluster;
 use crate::cluster::story::TimeDirection;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
@@ -456,7 +455,7 @@ impl<'a> Repl<'a> {
         let activity = &mut self.runner.app.navigator.activity;
         let mut has_time_left = cx.session.start_wait_timer();
         while cx.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome = time::advance_session_with_guide(cx, activity, RewindableCluster::finish_line);
+            let tick_outcome = time::advance_session_with_guide(cx, activity, |runner| runner.finish_line());
             time::handle_tick_result(cx, activity, tick_outcome);
             travel::announce_new_branch(cx);
         }
@@ -560,7 +559,7 @@ impl<'a> Repl<'a> {
         app.workspace.view.shows_fields = false;
         app.workspace.close_outdated_explanation();
         if *pane == PrintedPane::Story {
-            app.workspace.session.show_only(None);
+            app.workspace.session.story_mut().show_only(None);
         }
     }
 

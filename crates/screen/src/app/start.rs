@@ -124,8 +124,7 @@ impl App {
 
     /// Creates an application that shows `world`. The caller must then begin an activity.
     fn new_without_activity(world: ClusterBackend, files: ScreenFiles, start: Start) -> Self {
-        let mut session = RewindableCluster::new(world);
-        session.end_at(files.task_end_time());
+        let session = RewindableCluster::new(world);
 
         let servers = if session.is_live() {
             Servers::Live

@@ -7,20 +7,22 @@ mod lookahead;
 mod mirror;
 mod moment_preview;
 mod past;
-mod play;
 mod point;
+mod recovery;
 mod replay;
 mod run;
+mod runner;
 mod settle;
 mod travel;
 mod wait;
 
 pub use self::commands::Recording;
 pub(crate) use self::mirror::DataFolderSyncTarget;
-pub(crate) use self::past::SessionHistoryRecovery;
 pub(crate) use self::point::TimelinePoint;
+pub(crate) use self::recovery::SessionHistoryRecovery;
 pub(crate) use self::replay::Replayer;
 pub use self::run::Ticked;
+pub use self::runner::TimeRunner;
 pub use self::travel::Undone;
 pub(crate) use self::wait::WaitOutcome;
 
@@ -30,7 +32,6 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::language::DiskOverrides;
-use raft_play_files::lesson::Guide;
 use raft_play_files::player::CommandPlayer;
 use raft_play_files::save::Fingerprint;
 use raft_play_files::teaching::possible;
@@ -38,7 +39,7 @@ use raft_simulator::explain::attribute_commands_to_script;
 use raft_simulator::explain::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
     Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, Rewind as _, StepTime as _,
-    StoryLine, Timeline,
+    Timeline,
 };
 
 use self::moment_preview::MomentPreview;
@@ -46,7 +47,6 @@ use self::run::{NextStoryLineSearch, WallTimeLimit};
 use self::travel::TimeTravelHistory;
 use super::backend::Banner;
 use super::clock::Clock;
-use super::filter::Filter;
 use super::machine::StateMachineFacts;
 use super::position::{HistoryPosition, PRESENT};
 use super::progress::{Watcher, Work};
@@ -103,12 +103,6 @@ pub struct RewindableCluster {
     goal: Option<CommandPlayer>,
     /// Says why a goal was given up, until the user has been told.
     playback_error: Option<String>,
-    /// See [`run_with_guide`](Self::run_with_guide).
-    guide: Option<Guide>,
-    /// True if an event has met the condition of that guide's note.
-    is_note_over: bool,
-    /// Story lines that are not written to the journal yet. `None` if no journal is kept.
-    journal: Option<Vec<StoryLine>>,
     /// Reports the progress of long work and can stop it.
     watcher: Watcher,
     /// True if the last long work was stopped before its end.
@@ -117,8 +111,6 @@ pub struct RewindableCluster {
     initial_trace_len: u64,
     /// `None` for a simulation or a recording.
     live: Option<LiveClusterState>,
-    /// Time at which a task ends. Time does not run past it.
-    end: Option<VirtualTime>,
     /// The number of the user's commands, bookmarks, edits and answers.
     user_action_count: u64,
     data_folder_sync_target: DataFolderSyncTarget,
@@ -156,7 +148,6 @@ impl RewindableCluster {
 
         Self {
             live,
-            end: None,
             machine,
             cluster,
             omits_contents: false,
@@ -176,9 +167,6 @@ impl RewindableCluster {
             wall_time_limit: None,
             search: None,
             goal: None,
-            guide: None,
-            is_note_over: false,
-            journal: None,
             watcher: Watcher::default(),
             is_stopped: false,
             playback_error: None,
@@ -197,19 +185,6 @@ impl RewindableCluster {
         self.omits_contents = omits_contents;
         if needs_contents_again {
             self.cluster = self.world.snapshot();
-        }
-    }
-
-    /// Starts a journal of the story, see [`drain_journal`](Self::drain_journal).
-    pub fn keep_journal(&mut self) {
-        self.journal = Some(self.story.to_vec());
-    }
-
-    /// Returns the lines since the last call. Empty if no journal is kept.
-    pub fn drain_journal(&mut self) -> Vec<StoryLine> {
-        match &mut self.journal {
-            Some(lines) => std::mem::take(lines),
-            None => Vec::new(),
         }
     }
 
@@ -268,14 +243,9 @@ impl RewindableCluster {
         self.data_folder_sync_target = DataFolderSyncTarget::Never;
     }
 
-    /// Makes time stop at this time, for example because a task ends. `None` removes the limit.
-    pub fn end_at(&mut self, end: Option<VirtualTime>) {
-        self.end = end;
-    }
-
-    /// Returns true if time has stopped because of [`end_at`](Self::end_at).
-    pub fn is_over(&self) -> bool {
-        self.end.is_some_and(|end| self.world.now() >= end)
+    /// True if there is an `end`, and time has reached it.
+    pub(crate) fn has_reached(&self, end: Option<VirtualTime>) -> bool {
+        end.is_some_and(|end| self.world.now() >= end)
     }
 
     /// Returns the cluster, for example to save it.
@@ -342,9 +312,9 @@ impl RewindableCluster {
         &self.story
     }
 
-    /// Sets the story filter. `None` shows all lines.
-    pub fn show_only(&mut self, filter: Option<Filter>) {
-        self.story.show_only(filter);
+    /// Returns the story, to change what it shows.
+    pub(crate) const fn story_mut(&mut self) -> &mut Story {
+        &mut self.story
     }
 
     /// Returns the violated safety property, if any.
@@ -424,7 +394,7 @@ impl RewindableCluster {
             .is_some_and(|command| command.at <= self.world.now() || !self.is_manual());
         let has_pending_step =
             self.world.next_event_at().is_some() || has_pending_command || self.goal_time().is_some();
-        has_pending_step && !self.is_over() && self.world.violation().is_none()
+        has_pending_step && self.world.violation().is_none()
     }
 
     /// Returns the per-server overrides of the disk settings.
@@ -451,7 +421,7 @@ impl RewindableCluster {
         ids.find(|id| id.to_string() == name)
     }
 
-    /// Moves the cluster's new lines into the story and the journal. Returns true if the cluster
+    /// Moves the cluster's new lines into the story. Returns true if the cluster
     /// had any lines, even if the story has them already.
     fn collect_story_lines(&mut self) -> bool {
         let mut lines = self.world.drain_narrated_lines();
@@ -469,9 +439,6 @@ impl RewindableCluster {
         let duplicate_count = next_unknown_number.saturating_sub(first_line_number);
         let duplicate_count = usize::try_from(duplicate_count).unwrap_or(usize::MAX);
 
-        if let Some(journal) = &mut self.journal {
-            journal.extend(lines.iter().skip(duplicate_count).map(|(line, _)| line.clone()));
-        }
         self.story
             .extend_narrated(lines.into_iter().skip(duplicate_count));
 

@@ -37,6 +37,8 @@ pub struct Story {
     pub(crate) is_asked_in_later_part: bool,
     /// True until the user moves the cluster that a scene's note has appeared with.
     pub(crate) is_at_note: bool,
+    /// The lines that the host has not logged yet, from all branches. `None` if it keeps no log.
+    pub(crate) unlogged_lines: Option<Vec<StoryLine>>,
 }
 
 /// The lines that match the filter.
@@ -72,6 +74,7 @@ impl Story {
             trace_facts: None,
             is_asked_in_later_part: false,
             is_at_note: false,
+            unlogged_lines: None,
         }
     }
 
@@ -246,12 +249,20 @@ impl Story {
     pub(crate) fn extend_narrated(&mut self, lines: impl IntoIterator<Item = NarratedLine>) {
         let first_new_line = self.len();
         for line in lines {
+            if let Some(unlogged_lines) = &mut self.unlogged_lines {
+                unlogged_lines.push(line.0.clone());
+            }
             self.history.get_or_insert_default().push(line);
         }
 
         if let (Some(filtered), Some(history)) = (&mut self.filtered, &self.history) {
             filtered.append_matches(history.lines(), first_new_line);
         }
+    }
+
+    /// Treats all lines as unlogged, and each later one too.
+    pub(crate) fn begin_log(&mut self) {
+        self.unlogged_lines = Some(self.to_vec());
     }
 
     /// Applies a change that can move or remove lines, then resets everything that holds indices.

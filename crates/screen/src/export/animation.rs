@@ -113,9 +113,10 @@ pub(crate) fn record_animation_with_slide(
         // Advance by one line of the Story, or by one frame.
         let time_before = session.cluster().now;
         let outcome = if shot.steps {
-            session.finish_line()
+            session.runner().finish_line()
         } else {
-            session.tick(FRAME_DURATION, view.speed_now(session.cluster()))
+            let speed = view.speed_now(session.cluster());
+            session.runner().tick(FRAME_DURATION, speed)
         };
 
         // A violation shows its banner, but does not end the recording.

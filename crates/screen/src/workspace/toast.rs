@@ -136,7 +136,13 @@ impl Workspace {
 
     /// Moves the new lines of the story to the journal.
     pub(crate) fn flush_story_to_journal(&mut self) {
-        let lines = self.session.drain_journal();
+        let lines = self
+            .session
+            .story_mut()
+            .unlogged_lines
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default();
         if let Some(journal) = &mut self.toast_state.journal {
             journal.extend(lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long)));
         }

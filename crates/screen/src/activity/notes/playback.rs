@@ -409,7 +409,7 @@ impl NotePlayback {
         cx.view.violation = cx.session.violation();
         cx.session.go_on();
 
-        if cx.session.is_alive() {
+        if cx.can_time_continue() {
             cx.view.pace = Pace::Running;
         } else {
             // No frame would advance a cluster whose servers are all down.

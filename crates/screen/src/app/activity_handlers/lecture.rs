@@ -26,7 +26,8 @@ pub(crate) fn delete_latest_slide(cx: &mut Workspace) {
 /// Pauses, and adds a slide with this text at the shown moment.
 pub(crate) fn add_slide(cx: &mut Workspace, activity: &mut UserActivity, text: &str) {
     cx.pause();
-    cx.session.add_slide_bookmark(text);
+    cx.session
+        .add_slide_bookmark(text, cx.files.task_end_time().is_some());
 
     // Remove the hints for a first cluster, which could be mistaken for the slide.
     if let UserActivity::Free(free_play) = activity

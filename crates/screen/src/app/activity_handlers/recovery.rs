@@ -175,7 +175,6 @@ fn apply_recovery_result(
 
     // Refresh everything that depends on the task or on the past.
     cx.view.permitted = cx.files.permitted_command_kinds();
-    cx.session.end_at(cx.files.task_end_time());
     cx.view.violation = cx.session.violation();
     refresh::refresh_view_and_notes(cx, activity);
     if has_failed {
@@ -255,7 +254,7 @@ pub(crate) fn replay(cx: &mut Workspace, recording: Recording<'_>) -> Result<(),
     } = recording;
     let replay_result = cx.session.replay(commands, until, events);
 
-    cx.session.set_at_note(false);
+    cx.session.story_mut().is_at_note = false;
     cx.view.pace = Pace::Paused;
     cx.view.violation = cx.session.violation();
     replay_result

@@ -10,7 +10,7 @@ use super::{refresh, slides};
 use crate::activity::UserActivity;
 use crate::app::handlers::travel;
 use crate::cluster::clock::Clock;
-use crate::cluster::session::{RewindableCluster, Ticked, WaitOutcome};
+use crate::cluster::session::{Ticked, TimeRunner, WaitOutcome};
 use crate::cluster::speed::{self, Speed};
 use crate::cluster::story::TimeDirection;
 use crate::state::servers::Servers;
@@ -96,11 +96,11 @@ pub(crate) fn run_cluster_for_frame(cx: &mut Workspace, activity: &mut UserActiv
 
     let ticked = match (step_result.flatten(), cx.view.pace) {
         (Some(ticked), _) => ticked,
-        (None, Pace::Running) => advance_session_with_guide(cx, activity, |session| {
-            session.run_tick_capped_at_note_time(note_goal.as_ref(), |session| session.tick(elapsed, speed))
+        (None, Pace::Running) => advance_session_with_guide(cx, activity, |runner| {
+            runner.run_tick_capped_at_note_time(note_goal.as_ref(), |runner| runner.tick(elapsed, speed))
         }),
         (None, Pace::ToNextLine) => {
-            advance_session_with_guide(cx, activity, |session| session.tick_to_line(elapsed, speed))
+            advance_session_with_guide(cx, activity, |runner| runner.tick_to_line(elapsed, speed))
         }
         (None, Pace::Paused) => return,
     };
@@ -121,20 +121,20 @@ pub(crate) fn run_cluster_for_frame(cx: &mut Workspace, activity: &mut UserActiv
 pub(crate) fn advance_session_with_guide<T>(
     cx: &mut Workspace,
     activity: &mut UserActivity,
-    run_session: impl FnOnce(&mut RewindableCluster) -> T,
+    run_session: impl FnOnce(&mut TimeRunner<'_>) -> T,
 ) -> T {
     slides::watch_current_note(cx, activity);
 
     // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
     // counterexample can be impossible.
     let Some(guide) = activity.guide_mut() else {
-        return run_session(&mut cx.session);
+        return run_session(&mut cx.time_runner());
     };
 
     // Discard any earlier refusal. It comes from a jump in time, perhaps on another branch.
     cx.session.take_refusal();
 
-    let result = cx.session.run_with_guide(guide, run_session);
+    let result = run_session(&mut cx.time_runner().with_guide(guide));
     if let Some(refusal) = cx.session.take_refusal() {
         cx.show_error(refusal);
     }
@@ -244,7 +244,7 @@ pub(crate) fn run_wait_command(
     let waits_for_condition = matches!(wait, WaitCommand::Until(_));
     let has_moved = cx.session.position_and_branch_end() != position_before;
     match outcome {
-        WaitOutcome::Met if cx.session.is_over() => announce_end_of_task(cx),
+        WaitOutcome::Met if cx.is_task_over() => announce_end_of_task(cx),
         WaitOutcome::Met if waits_for_condition && !has_moved => cx.show_notice("This is true already"),
         WaitOutcome::Met | WaitOutcome::Violation => travel::announce_new_branch(cx),
         WaitOutcome::Stopped => {
@@ -266,11 +266,11 @@ pub(crate) fn wait_and_autosave(
     last_leader: Option<NodeId>,
 ) -> WaitOutcome {
     let clock = cx.autosave.saver.clock.unwrap_or(Clock::STOPPED);
-    let mut running_wait = cx.session.begin_wait(wait, last_leader);
+    let mut running_wait = cx.time_runner().begin_wait(wait, last_leader);
     loop {
         let started_at = clock.now();
-        let outcome = advance_session_with_guide(cx, activity, |session| {
-            session.continue_wait(&mut running_wait, || {
+        let outcome = advance_session_with_guide(cx, activity, |runner| {
+            runner.continue_wait(&mut running_wait, || {
                 clock.since(started_at) >= SAVE_POLL_INTERVAL
             })
         });
@@ -306,11 +306,11 @@ pub(crate) fn resume_time(cx: &mut Workspace, pace: Pace) {
     cx.session.go_on();
     cx.view.violation = None;
 
-    if cx.session.is_alive() {
+    if cx.can_time_continue() {
         cx.view.pace = pace;
     } else if cx.session.is_manual() {
         announce_manual_mode(cx);
-    } else if cx.session.is_over() {
+    } else if cx.is_task_over() {
         announce_end_of_task(cx);
     } else if is_at_end_of_recording(cx) {
         cx.show_notice(END_OF_RECORDING);
@@ -326,7 +326,7 @@ pub(crate) fn resume_time(cx: &mut Workspace, pace: Pace) {
 /// Returns true if no event is left although a server is up. That happens only in a recording,
 /// because a simulated server always has a timer.
 fn is_at_end_of_recording(cx: &Workspace) -> bool {
-    let can_continue = cx.session.is_alive() || cx.session.is_manual();
+    let can_continue = cx.can_time_continue() || cx.session.is_manual();
     if can_continue || cx.session.violation().is_some() {
         return false;
     }
@@ -338,7 +338,7 @@ fn is_at_end_of_recording(cx: &Workspace) -> bool {
 pub(crate) fn go_to_next_line(cx: &mut Workspace, activity: &mut UserActivity) {
     // If the previous step is still running, finish it at once.
     if cx.view.pace == Pace::ToNextLine && cx.session.is_searching() {
-        let ticked = advance_session_with_guide(cx, activity, RewindableCluster::finish_line);
+        let ticked = advance_session_with_guide(cx, activity, |runner| runner.finish_line());
         handle_tick_result(cx, activity, ticked);
     }
 

@@ -48,7 +48,7 @@ pub(crate) fn confirm_partition(cx: &mut Workspace) {
 /// Filters the Story by the text in the filter prompt, if that prompt is open.
 pub(crate) fn apply_typed_filter(cx: &mut Workspace) {
     if let Some(Overlay::Filter(typed_line)) = &cx.view.overlay {
-        cx.session.show_only(Filter::new(typed_line.value()));
+        cx.session.story_mut().show_only(Filter::new(typed_line.value()));
         cx.view.story_scroll = None;
     }
 }

@@ -62,7 +62,7 @@ pub(crate) fn handle_escape(cx: &mut Workspace) {
         return close_overlay(cx);
     }
     if cx.session.story().filter().is_some() {
-        return cx.session.show_only(None);
+        return cx.session.story_mut().show_only(None);
     }
     if cx.view.zoom.is_some() {
         cx.view.zoom = None;
@@ -97,7 +97,7 @@ pub(crate) fn cycle_zoom(cx: &mut Workspace) {
 /// explanation returns to the view in which the user asked for it.
 pub(crate) fn close_overlay(cx: &mut Workspace) {
     match cx.view.overlay.take() {
-        Some(Overlay::Filter(_)) => cx.session.show_only(None),
+        Some(Overlay::Filter(_)) => cx.session.story_mut().show_only(None),
         Some(Overlay::Because(explanation)) => {
             cx.view.overlay = explanation.asked_in.map(|asked_in| match asked_in {
                 AskedIn::Messages(list) => Overlay::Messages(list),

@@ -118,10 +118,12 @@ impl RewindableCluster {
         events: u32,
     ) -> Result<(), String> {
         let until = until.max(self.world.now());
-        let result = self.run_on_this_thread(|session| {
-            session.run_with_progress("repeating the run", until, |session| {
-                session.replay_recording_to_end(commands, until, events)
-            })
+        let result = self.runner().run_on_this_thread(|runner| {
+            runner
+                .session
+                .run_with_progress("repeating the run", until, |session| {
+                    session.replay_recording_to_end(commands, until, events)
+                })
         });
 
         self.collect_story_lines();
@@ -181,10 +183,12 @@ impl RewindableCluster {
     /// reached `time`, and has executed `events` events at that time.
     pub(super) fn replay_event_batch_towards(&mut self, time: VirtualTime, events: u32) -> bool {
         let mut remaining_events = PORTION;
-        let stop_reason = self.play_while(&mut CommandPlayer::until_moment(time, events), |_| {
-            remaining_events -= 1;
-            remaining_events > 0
-        });
+        let stop_reason = self
+            .runner()
+            .play_while(&mut CommandPlayer::until_moment(time, events), |_| {
+                remaining_events -= 1;
+                remaining_events > 0
+            });
 
         self.collect_story_lines();
         stop_reason != PlayerStopReason::Interrupted

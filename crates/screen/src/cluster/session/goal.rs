@@ -9,50 +9,21 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::RunSegment;
 use raft_simulator::playground::StepTime as _;
 
-use super::play::SessionPlayerAdapter;
-use super::{RewindableCluster, Ticked};
+use super::{RewindableCluster, Ticked, TimeRunner};
 
 /// Maximum wall time of [`RewindableCluster::finish_goal`].
 const GOAL_LIMIT: Duration = Duration::from_secs(10);
 
 impl RewindableCluster {
-    /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
-    /// if no event happens then.
-    pub(crate) fn run_tick_capped_at_note_time(
-        &mut self,
-        note_condition: Option<&Condition>,
-        tick: impl FnOnce(&mut Self) -> Ticked,
-    ) -> Ticked {
-        let Some(note_time) = note_condition.and_then(awaited_clock_time) else {
-            return tick(self);
-        };
-        if self.goal.is_some() || note_time <= self.world.now() {
-            return tick(self);
-        }
-
-        // A temporary goal stops the tick at the note's time.
-        self.aim_at(None, note_time.since(self.world.now()));
-        let ticked = tick(self);
-        self.goal = None;
-
-        // The caller has set no goal, so don't report that one was reached.
-        match ticked {
-            Ticked::Goal if self.world.violation().is_some() => Ticked::Violation,
-            Ticked::Goal => Ticked::RunsOn,
-            other => other,
-        }
-    }
-
-    /// Sets a goal: [`tick`](Self::tick) stops after the first event at which `condition` is met
+    /// Sets a goal: [`tick`](TimeRunner::tick) stops after the first event at which `condition` is met
     /// and `min_duration` has passed. Must be called before the commands that lead to the goal, so
     /// that the current leader is known.
     pub fn aim_at(&mut self, condition: Option<Condition>, min_duration: Duration) {
-        let player =
-            CommandPlayer::for_lecture_note(condition, min_duration, &mut SessionPlayerAdapter(self));
+        let player = CommandPlayer::for_lecture_note(condition, min_duration, &mut self.runner());
         self.goal = Some(player);
     }
 
-    /// Makes [`tick`](Self::tick) stop when `player` is done.
+    /// Makes [`tick`](TimeRunner::tick) stop when `player` is done.
     pub(crate) fn set_goal(&mut self, player: CommandPlayer) {
         self.goal = Some(player);
     }
@@ -64,7 +35,8 @@ impl RewindableCluster {
         self.goal = Some(player);
 
         // Execute the commands that are due now.
-        self.advance_to(self.world.now(), &|| true);
+        let now = self.world.now();
+        self.runner().advance_to(now, &|| true);
         self.collect_story_lines();
         self.refresh_derived_state();
     }
@@ -85,7 +57,7 @@ impl RewindableCluster {
         let Some(mut player) = self.goal.take() else {
             return true;
         };
-        let is_met = player.recheck_goal(&mut SessionPlayerAdapter(self));
+        let is_met = player.recheck_goal(&mut self.runner());
         self.goal = Some(player);
         is_met
     }
@@ -111,9 +83,9 @@ impl RewindableCluster {
         if let Some(player) = self.goal.take() {
             let mut player = player.with_time_limit(until).stopping_at_violations(false);
             let has_time = self.start_wall_time_limit(GOAL_LIMIT);
-            let stop_reason = self.run_on_this_thread(|session| {
-                session.play_while(&mut player, |session| {
-                    session.collect_story_lines();
+            let stop_reason = self.runner().run_on_this_thread(|runner| {
+                runner.play_while(&mut player, |runner| {
+                    runner.session.collect_story_lines();
                     has_time()
                 })
             });
@@ -131,5 +103,35 @@ impl RewindableCluster {
         self.collect_story_lines();
         self.refresh_derived_state();
         self.goal.as_ref().is_none_or(CommandPlayer::is_done)
+    }
+}
+
+impl TimeRunner<'_> {
+    /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
+    /// if no event happens then.
+    pub(crate) fn run_tick_capped_at_note_time(
+        &mut self,
+        note_condition: Option<&Condition>,
+        tick: impl FnOnce(&mut Self) -> Ticked,
+    ) -> Ticked {
+        let Some(note_time) = note_condition.and_then(awaited_clock_time) else {
+            return tick(self);
+        };
+        if self.session.goal.is_some() || note_time <= self.session.world.now() {
+            return tick(self);
+        }
+
+        // A temporary goal stops the tick at the note's time.
+        self.session
+            .aim_at(None, note_time.since(self.session.world.now()));
+        let ticked = tick(self);
+        self.session.goal = None;
+
+        // The caller has set no goal, so don't report that one was reached.
+        match ticked {
+            Ticked::Goal if self.session.world.violation().is_some() => Ticked::Violation,
+            Ticked::Goal => Ticked::RunsOn,
+            other => other,
+        }
     }
 }

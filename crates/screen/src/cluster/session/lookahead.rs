@@ -9,7 +9,7 @@ use raft_play_files::rehearsal::{default_effect_duration, run_ahead_to_find_last
 use raft_simulator::playground::{ClusterView, Command, CommandError, Rewind as _, StepTime, TimedCommand};
 
 use super::moment_preview::with_scratch_world;
-use super::{RewindableCluster, WaitOutcome};
+use super::{RewindableCluster, TimeRunner, WaitOutcome};
 use crate::cluster::backend::ClusterBackend;
 
 impl RewindableCluster {
@@ -94,11 +94,13 @@ impl RewindableCluster {
             Some(world.now())
         })?
     }
+}
 
+impl TimeRunner<'_> {
     /// Lets time run up to the last change that the latest commands cause, exactly as a script
     /// does. See [`run_ahead_to_find_last_change`].
     pub(crate) fn run_until_commands_take_effect(&mut self, awaits_elections: bool) -> WaitOutcome {
-        let mut has_time = self.start_wait_timer();
+        let mut has_time = self.session.start_wait_timer();
         let count_requests = |cluster: &mut LookaheadCluster<'_>| cluster.world.request_counts();
         let play_event = |cluster: &mut LookaheadCluster<'_>| {
             CommandPlayer::for_event_count(1).play(cluster);
@@ -110,22 +112,28 @@ impl RewindableCluster {
         };
 
         // Only the future shows which change is the last one, so look ahead.
-        let lookahead = self.with_lookahead_cluster(|cluster| {
+        let lookahead = self.session.with_lookahead_cluster(|cluster| {
             run_ahead_to_find_last_change(cluster, awaits_elections, count_requests, play_event)
         });
         let (end_time, events) = match lookahead {
             Some(Ok(end)) => end,
             Some(Err(stopped)) => return stopped,
             // The state can't be copied, so wait for the default duration.
-            None => (self.cluster.now.after(default_effect_duration(&self.cluster)), 0),
+            None => (
+                self.session
+                    .cluster
+                    .now
+                    .after(default_effect_duration(&self.session.cluster)),
+                0,
+            ),
         };
 
         // Run the session itself to that moment, but not beyond the end of a task.
         let mut player =
             CommandPlayer::until_moment(end_time, events).with_time_limit(self.end.unwrap_or(end_time));
-        let mut has_time = self.start_wait_timer();
+        let mut has_time = self.session.start_wait_timer();
         let stop_reason = self.play_past_secondary_violations(&mut player, |_| has_time());
-        self.refresh_derived_state();
+        self.session.refresh_derived_state();
         if stop_reason == PlayerStopReason::Interrupted {
             WaitOutcome::Stopped
         } else {

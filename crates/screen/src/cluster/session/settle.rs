@@ -7,22 +7,22 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::default_effect_duration;
 use raft_simulator::playground::{ClusterView, NodeView, Place, Rewind as _, RoleView, Whereabouts};
 
-use super::{RewindableCluster, WaitOutcome};
+use super::{TimeRunner, WaitOutcome};
 use crate::cluster::speed::is_routine;
 
 /// Maximum virtual time. A workload never settles, and neither does a minority without a leader.
 const SETTLING_MAX: Duration = Duration::from_secs(2);
 
-impl RewindableCluster {
+impl TimeRunner<'_> {
     /// Lets time run until something has happened, and a round of heartbeats has then passed without any
     /// news. Stops early at a violation, and when the current note is over.
     pub(crate) fn run_until_settled(&mut self, follows_command: bool) -> WaitOutcome {
-        self.go_on();
-        self.fork_if_undone();
-        self.clear_cursor();
+        self.session.go_on();
+        self.session.fork_if_undone();
+        self.session.clear_cursor();
 
         let outcome = self.run_heartbeat_rounds_until_idle(follows_command);
-        self.refresh_derived_state();
+        self.session.refresh_derived_state();
         outcome
     }
 
@@ -30,32 +30,32 @@ impl RewindableCluster {
     /// idle. Something must have happened before that round. If `follows_command`, the command
     /// counts.
     fn run_heartbeat_rounds_until_idle(&mut self, follows_command: bool) -> WaitOutcome {
-        let start = self.cluster.now;
+        let start = self.session.cluster.now;
         let deadline = self.clamp_to_end(start.after(SETTLING_MAX));
-        let settings = &self.cluster.settings;
+        let settings = &self.session.cluster.settings;
         let round_duration = settings.heartbeat + 2 * settings.link.latency.max();
 
         // The first round still gets messages from before the command. With CheckQuorum, a leader can need
         // two timeouts to notice a fault.
         let earliest_idle_round = if settings.protections.check_quorum {
-            start.after(2 * default_effect_duration(&self.cluster))
+            start.after(2 * default_effect_duration(&self.session.cluster))
         } else {
             start.after(round_duration)
         };
 
-        let mut has_time = self.start_wait_timer();
+        let mut has_time = self.session.start_wait_timer();
         let mut has_anything_happened = follows_command;
         // Count the rounds independently of the cluster's time. A scene can switch to manual mode,
         // in which time does not reach the end of a round.
         let mut round_start = start;
         while round_start < deadline {
             let round_end = round_start.after(round_duration);
-            let previous_line_count = self.world.told();
+            let previous_line_count = self.session.world.told();
 
             let mut player =
                 CommandPlayer::until_moment(round_end.min(deadline), 0).stopping_at_violations(true);
             match self
-                .play_past_secondary_violations(&mut player, |session| !session.is_note_over && has_time())
+                .play_past_secondary_violations(&mut player, |runner| !runner.is_note_over && has_time())
             {
                 PlayerStopReason::Violation => return WaitOutcome::Violation,
                 PlayerStopReason::Interrupted if self.is_note_over => break,
@@ -63,7 +63,7 @@ impl RewindableCluster {
                 PlayerStopReason::Goal | PlayerStopReason::Limit | PlayerStopReason::Refused(..) => {}
             }
 
-            let has_new_lines = self.world.told() > previous_line_count;
+            let has_new_lines = self.session.world.told() > previous_line_count;
             let may_stop = has_anything_happened && round_start >= earliest_idle_round;
             if has_new_lines {
                 has_anything_happened = true;
@@ -78,12 +78,12 @@ impl RewindableCluster {
     /// True if only routine messages are under way after the round that began at `round_start`, and
     /// no election will begin before `deadline`.
     fn is_cluster_idle(&mut self, round_start: VirtualTime, deadline: VirtualTime) -> bool {
-        let has_pending_request = self.world.request_counts().waiting() > 0;
-        if has_pending_request || self.timeline.next_command().is_some() {
+        let has_pending_request = self.session.world.request_counts().waiting() > 0;
+        if has_pending_request || self.session.timeline.next_command().is_some() {
             return false;
         }
 
-        let cluster = self.world.view_without_contents();
+        let cluster = self.session.world.view_without_contents();
         let has_workload = cluster.settings.load.is_some();
         let has_important_message = cluster
             .messages

@@ -45,7 +45,9 @@ fn no_time_is_lost_between_ticks() {
             // A pseudo-random length of up to 33 ms.
             tick_nanos = tick_nanos * 7919 % 33_000_001;
             let elapsed = Duration::from_nanos(tick_nanos);
-            session.tick(elapsed, fixed_speed(numerator, denominator));
+            session
+                .runner()
+                .tick(elapsed, fixed_speed(numerator, denominator));
             wall += elapsed;
             ticks += 1;
         }
@@ -64,7 +66,7 @@ fn no_time_is_lost_between_ticks() {
 fn the_automatic_speed_loses_no_time_at_events() {
     let mut session = session_with_events_at(&[1, 2, 3, 500, 501, 2_000, FAR_FUTURE_MICROS]);
     for _ in 0..100 {
-        session.tick(Duration::from_millis(1), Speed::Auto);
+        session.runner().tick(Duration::from_millis(1), Speed::Auto);
     }
     // No message is in flight, so the speed stays at 1/8 despite the events.
     let passed = session.cluster().now.since(VirtualTime::default());
@@ -78,7 +80,11 @@ fn search_stops_after_event_that_produces_line() {
     let mut session = session_with_events_at(&[40_000, 40_000, 90_000, FAR_FUTURE_MICROS]);
     for line in 1..=3 {
         let mut ticks = 0;
-        while session.tick_to_line(Duration::from_millis(33), Speed::Auto) == Ticked::RunsOn {
+        while session
+            .runner()
+            .tick_to_line(Duration::from_millis(33), Speed::Auto)
+            == Ticked::RunsOn
+        {
             ticks += 1;
             assert!(ticks < 60, "a line that is near comes within two seconds");
         }
@@ -90,7 +96,7 @@ fn search_stops_after_event_that_produces_line() {
 #[test]
 fn search_gives_up_at_its_limit() {
     let mut session = session_with_events_at(&[FAR_FUTURE_MICROS]);
-    assert_eq!(session.finish_line(), Ticked::NoLine);
+    assert_eq!(session.runner().finish_line(), Ticked::NoLine);
     assert_eq!(session.cluster().now, VirtualTime::default().after(SEARCH_LIMIT));
     assert!(!session.is_searching());
 }
@@ -98,7 +104,7 @@ fn search_gives_up_at_its_limit() {
 #[test]
 fn records_only_accepted_commands() {
     let mut session = session_with_events_at(&[FAR_FUTURE_MICROS]);
-    session.tick(Duration::from_millis(5), fixed_speed(1, 1));
+    session.runner().tick(Duration::from_millis(5), fixed_speed(1, 1));
     session.command(Command::Heal).unwrap();
     session.command(Command::Crash(NodeId::new(1))).unwrap_err();
     let [recorded] = session.commands() else {
@@ -113,7 +119,9 @@ fn long_story_stays_within_line_limit() {
     let due: Vec<u64> = (1..=60_000).collect();
     let mut session = session_with_events_at(&due);
     for _ in 0..100 {
-        session.tick(Duration::from_millis(10), fixed_speed(10, 1));
+        session
+            .runner()
+            .tick(Duration::from_millis(10), fixed_speed(10, 1));
         assert!(session.story().len() <= LINES_MAX);
     }
     assert_eq!(

@@ -212,17 +212,6 @@ impl RewindableCluster {
         self.time_travel.cursor = decision.or(turning_point).or_else(|| new_lines().next_back());
     }
 
-    /// Sets whether a later part of a lecture asks about this run. If so, the screen hides the
-    /// answer.
-    pub(crate) const fn set_asked_in_later_part(&mut self, is_asked: bool) {
-        self.story.is_asked_in_later_part = is_asked;
-    }
-
-    /// Sets whether the cluster is that of the current note. If so, the Story keeps its answer back.
-    pub(crate) const fn set_at_note(&mut self, is_at_note: bool) {
-        self.story.is_at_note = is_at_note;
-    }
-
     /// Puts the cursor on the decision that a server has just answered, so that the logs mark its reason.
     pub(crate) fn move_cursor_to_decision_of(&mut self, server: Option<NodeId>) {
         if server.is_none() {
@@ -641,8 +630,9 @@ impl RewindableCluster {
     }
 
     /// Like [`bookmark`](Self::bookmark), for the text of a slide. Two slides can have the same text.
-    pub(crate) fn add_slide_bookmark(&mut self, text: &str) {
-        if let Some(round_time) = self.find_round_time_for_slide() {
+    pub(crate) fn add_slide_bookmark(&mut self, text: &str, is_in_task: bool) {
+        // Time must not pass the end of a task.
+        if !is_in_task && let Some(round_time) = self.find_round_time_for_slide() {
             self.timeline.run_until(&mut self.world, round_time);
         }
         self.add_bookmark(text);
@@ -657,8 +647,7 @@ impl RewindableCluster {
 
         let here = self.timeline.here(&self.world);
         let is_between_events = here.after == 0;
-        let is_at_open_end = !self.timeline.is_past(&self.world) && self.end.is_none();
-        if !is_between_events || !is_at_open_end {
+        if !is_between_events || self.timeline.is_past(&self.world) {
             return None;
         }
 

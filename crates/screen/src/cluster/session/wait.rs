@@ -8,7 +8,7 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::{RehearsalError, explain_unmet_condition};
 use raft_simulator::playground::Moment;
 
-use super::RewindableCluster;
+use super::{RewindableCluster, TimeRunner};
 
 /// Maximum wall time of one wait.
 const WALL_MAX: Duration = Duration::from_secs(10);
@@ -36,18 +36,28 @@ pub(crate) struct RunningWait<'a> {
 }
 
 impl RewindableCluster {
+    /// Starts the wall-time limit of a wait. Returns a function that returns false when the wait
+    /// has taken too long, or when the user has stopped it.
+    pub(crate) fn start_wait_timer(&self) -> impl FnMut() -> bool + use<> {
+        let has_time = self.start_wall_time_limit(WALL_MAX);
+        let mut work = self.start_progress_tracker("waiting");
+        move || has_time() && work.goes_on(VirtualTime::default())
+    }
+}
+
+impl TimeRunner<'_> {
     /// Begins an `until` or `wait` command. `leader` is the latest leader, which may be down by now.
     pub(crate) fn begin_wait<'a>(
         &mut self,
         wait: &'a WaitCommand,
         leader: Option<NodeId>,
     ) -> RunningWait<'a> {
-        self.go_on();
-        self.fork_if_undone();
-        self.clear_cursor();
-        let start = self.timeline.here(&self.world);
+        self.session.go_on();
+        self.session.fork_if_undone();
+        self.session.clear_cursor();
+        let start = self.session.timeline.here(&self.session.world);
 
-        let term_and_leader = leader.and_then(|id| Some((self.cluster.node(id)?.term, id)));
+        let term_and_leader = leader.and_then(|id| Some((self.session.cluster.node(id)?.term, id)));
         let mut player =
             CommandPlayer::for_wait_command(wait, term_and_leader, 0, start.at).stopping_at_violations(true);
         let earliest_limit = [self.end, player.time_limit()].into_iter().flatten().min();
@@ -58,7 +68,7 @@ impl RewindableCluster {
             command: wait,
             start,
             player,
-            has_time: Box::new(self.start_wait_timer()),
+            has_time: Box::new(self.session.start_wait_timer()),
         }
     }
 
@@ -70,8 +80,8 @@ impl RewindableCluster {
         should_pause: impl Fn() -> bool,
     ) -> Option<WaitOutcome> {
         let RunningWait { player, has_time, .. } = wait;
-        let stop_reason = self.run_on_this_thread(|session| {
-            session.play_past_secondary_violations(player, |_| has_time() && !should_pause())
+        let stop_reason = self.run_on_this_thread(|runner| {
+            runner.play_past_secondary_violations(player, |_| has_time() && !should_pause())
         });
 
         // A wait for a time after the end of a task is met at that end.
@@ -80,11 +90,11 @@ impl RewindableCluster {
             && stop_reason == PlayerStopReason::Limit
             && player.earliest_goal_time().is_some_and(|time| time > task_end)
         {
-            self.timeline.run_until(&mut self.world, task_end);
+            self.session.timeline.run_until(&mut self.session.world, task_end);
             has_reached_task_end = true;
         }
-        self.collect_story_lines();
-        self.refresh_derived_state();
+        self.session.collect_story_lines();
+        self.session.refresh_derived_state();
 
         let condition = match wait.command {
             WaitCommand::Until(condition) => Some(condition),
@@ -97,28 +107,22 @@ impl RewindableCluster {
             }
             PlayerStopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
             PlayerStopReason::Limit if !has_reached_task_end => {
-                let error = explain_unmet_condition(condition, &self.cluster, self.story.names());
+                let error =
+                    explain_unmet_condition(condition, &self.session.cluster, self.session.story.names());
 
                 // Go back, because a minute of heartbeats is of no use to the user.
-                self.go_to_moment(wait.start);
+                self.session.go_to_moment(wait.start);
                 WaitOutcome::Unmet(error)
             }
             PlayerStopReason::Goal
             | PlayerStopReason::Limit
             | PlayerStopReason::Interrupted
             | PlayerStopReason::Refused(..) => {
-                self.move_cursor_to_decision_of(condition.and_then(find_awaited_responder));
+                self.session
+                    .move_cursor_to_decision_of(condition.and_then(find_awaited_responder));
                 WaitOutcome::Met
             }
         })
-    }
-
-    /// Starts the wall-time limit of a wait. Returns a function that returns false when the wait
-    /// has taken too long, or when the user has stopped it.
-    pub(crate) fn start_wait_timer(&self) -> impl FnMut() -> bool + use<> {
-        let has_time = self.start_wall_time_limit(WALL_MAX);
-        let mut work = self.start_progress_tracker("waiting");
-        move || has_time() && work.goes_on(VirtualTime::default())
     }
 
     /// Runs the player while `should_continue` returns true. If a rule is off, only the first
@@ -129,15 +133,15 @@ impl RewindableCluster {
         mut should_continue: impl FnMut(&Self) -> bool,
     ) -> PlayerStopReason {
         loop {
-            let stop_reason = self.play_while(player, |session| {
-                session.collect_story_lines();
-                should_continue(session)
+            let stop_reason = self.play_while(player, |runner| {
+                runner.session.collect_story_lines();
+                should_continue(runner)
             });
             if stop_reason != PlayerStopReason::Violation {
                 return stop_reason;
             }
 
-            let has_resumed = self.resume_after_secondary_violation();
+            let has_resumed = self.session.resume_after_secondary_violation();
             if !has_resumed {
                 return stop_reason;
             }

@@ -479,7 +479,7 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
     ] {
         for _ in 0..5 {
             let before = session.world_mut().happened();
-            session.tick(Duration::from_millis(100), speed);
+            session.runner().tick(Duration::from_millis(100), speed);
             let records = session.world_mut().happened() - before;
             // A virtual second has more than ten million records.
             assert!(records < 200_000, "{speed:?}: {records}");
