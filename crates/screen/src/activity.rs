@@ -193,8 +193,8 @@ impl UserActivity {
     pub(crate) fn handle_tick_result(&mut self, cx: &mut Workspace, ticked: Ticked) -> bool {
         // A step that is being played shows a violation, but doesn't stop for it.
         if ticked == Ticked::Violation && self.is_playing_note() {
-            cx.view.violation = cx.session.violation();
-            cx.session.go_on();
+            cx.view.violation = cx.run.violation();
+            cx.run.go_on();
             return true;
         }
 

@@ -82,7 +82,7 @@ pub struct Start {
 impl App {
     /// Returns the cluster at the current moment. While a step is explained, the frame shows an earlier one.
     pub fn cluster(&self) -> &ClusterView {
-        self.workspace.session.cluster()
+        self.workspace.run.cluster()
     }
 
     /// Returns true if the notes are the hints for a user's first cluster.
@@ -129,7 +129,7 @@ impl App {
     /// Sets the watcher that receives the progress of long operations, and can cancel them.
     pub fn watch(&mut self, watcher: Watcher) {
         self.workspace.files.set_watcher(&watcher);
-        self.workspace.session.watch(watcher);
+        self.workspace.run.watch(watcher);
     }
 
     /// Returns the key bindings of the main screen, as the help lists them.
@@ -141,7 +141,7 @@ impl App {
     /// [`drain_journal`](Self::drain_journal).
     pub fn keep_journal(&mut self) {
         self.workspace.toast_state.journal = Some(Vec::new());
-        self.workspace.session.story_mut().begin_log();
+        self.workspace.run.story_mut().begin_log();
     }
 
     /// Returns the journal lines since the last call. Empty if no journal is kept.
@@ -163,7 +163,7 @@ impl App {
     /// Returns why the automatic save has failed, or `None` if no work is at risk.
     pub fn unsaved(&self) -> Option<&str> {
         let saver = &self.workspace.autosave.saver;
-        let work_done = self.workspace.session.user_action_count();
+        let work_done = self.workspace.run.user_action_count();
 
         // Work is settled if the user has saved it by hand, or has agreed to drop it.
         let is_settled = saver.settled_work == Some(work_done);

@@ -33,7 +33,7 @@ const DEFAULT_SIZE: Size = Size {
 /// A cluster, the user's view of it, and its saves.
 pub(crate) struct Workspace {
     /// The cluster, with its Story and its history.
-    pub(crate) session: RewindableCluster,
+    pub(crate) run: RewindableCluster,
     /// The running recovery of an opened save's history. Time stands still until it has finished.
     pub(crate) recovery: Option<Box<SessionHistoryRecovery>>,
     /// The run of a script or a share code, until `App::catch_up` has replayed it.
@@ -58,9 +58,9 @@ pub(crate) struct Workspace {
 
 impl Workspace {
     /// Creates a workspace whose current state counts as saved.
-    pub(crate) fn new(session: RewindableCluster, view: View, files: ScreenFiles) -> Self {
+    pub(crate) fn new(run: RewindableCluster, view: View, files: ScreenFiles) -> Self {
         let mut workspace = Self {
-            session,
+            run,
             recovery: None,
             pending_run_replay: PendingRunReplay::default(),
             last_proposed_number: 0,
@@ -82,8 +82,8 @@ impl Workspace {
     /// time is paused.
     pub(crate) fn pause(&mut self) {
         self.view.pace = Pace::Paused;
-        self.session.stay();
-        self.session.sync_files();
+        self.run.stay();
+        self.run.sync_files();
     }
 
     /// Returns the number for the next proposal `x=…`. It is higher than all earlier ones.
@@ -91,7 +91,7 @@ impl Workspace {
         // The logs are not enough: a lost write is in no log. The counter of proposals is not enough
         // either, because it is not saved. But a save has the commands.
         let highest_in_commands = self.highest_value_in_commands();
-        let highest_in_logs = highest_x_value_in_logs(self.session.cluster());
+        let highest_in_logs = highest_x_value_in_logs(self.run.cluster());
         highest_in_commands
             .max(self.last_proposed_number)
             .max(highest_in_logs)
@@ -100,10 +100,10 @@ impl Workspace {
 
     /// Returns the highest number that the run's commands have proposed, or 0.
     fn highest_value_in_commands(&self) -> u64 {
-        let example_command = self.session.story().machine_vtable().example;
+        let example_command = self.run.story().machine_vtable().example;
 
         let mut highest = 0;
-        for timed in self.session.commands() {
+        for timed in self.run.commands() {
             let Command::Propose { command, .. } = &timed.command else {
                 continue;
             };
@@ -148,9 +148,9 @@ impl Workspace {
             session.story_mut().begin_log();
         }
 
-        let previous_session = std::mem::replace(&mut self.session, session);
-        self.session.take_over(previous_session);
-        self.session.sync_files();
+        let previous_session = std::mem::replace(&mut self.run, session);
+        self.run.take_over(previous_session);
+        self.run.sync_files();
     }
 
     /// Clears the parts of the view that refer to the previous cluster, and pauses.
@@ -170,17 +170,17 @@ impl Workspace {
         view.disk_scroll = None;
 
         view.pace = Pace::Paused;
-        view.violation = self.session.violation();
+        view.violation = self.run.violation();
     }
 
     /// Returns the vtable of the state machine that the cluster replicates.
     pub(crate) fn machine_vtable(&self) -> &'static MachineVtable {
-        self.session.story().machine_vtable()
+        self.run.story().machine_vtable()
     }
 
     /// Returns the names of the servers.
     pub(crate) fn server_names(&self) -> &ServerNames {
-        self.session.story().names()
+        self.run.story().names()
     }
 
     /// Returns the rectangle that covers the whole screen.
@@ -190,13 +190,13 @@ impl Workspace {
 
     /// Returns everything that a typed command can refer to.
     pub(crate) fn command_scope(&self) -> CommandScope<'_> {
-        let cluster = self.session.cluster();
+        let cluster = self.run.cluster();
         CommandScope {
             names: self.server_names(),
             machine_vtable: self.machine_vtable(),
             cluster,
             selected: self.view.selected(cluster),
-            history_position: self.session.history_position(),
+            history_position: self.run.history_position(),
             host: self.view.host,
             servers: self.view.servers,
             command_prefix: self.toast_state.command_prefix(),
@@ -205,7 +205,7 @@ impl Workspace {
 
     /// Returns the frame of the current moment, without the state of the activity.
     pub(crate) fn current_frame(&self) -> FrameInput<'_> {
-        FrameInput::from_session(&self.session, &self.view)
+        FrameInput::from_session(&self.run, &self.view)
     }
 
     /// Returns true if time runs. Most overlays pause it.
@@ -218,17 +218,17 @@ impl Workspace {
 
     /// True if something can still happen in the cluster, and no task has ended.
     pub(crate) fn can_time_continue(&self) -> bool {
-        self.session.is_alive() && !self.is_task_over()
+        self.run.is_alive() && !self.is_task_over()
     }
 
     /// True if the time of the current task is used up.
     pub(crate) fn is_task_over(&self) -> bool {
-        self.session.has_reached(self.files.task_end_time())
+        self.run.has_reached(self.files.task_end_time())
     }
 
     /// Returns a runner that stops time at the end of the current task.
     pub(crate) fn time_runner(&mut self) -> TimeRunner<'_> {
-        self.session.runner().ending_at(self.files.task_end_time())
+        self.run.runner().ending_at(self.files.task_end_time())
     }
 
     /// Asks the host to exit, without checking for unsaved work.

@@ -476,7 +476,7 @@ impl CourseActivity {
             return Ok(());
         }
 
-        let selected = cx.view.selected(cx.session.cluster());
+        let selected = cx.view.selected(cx.run.cluster());
         match self.step_phase() {
             CourseStepPhase::Acting(task_tool, task_server)
                 if tool == task_tool && (task_server.is_none() || task_server == selected) =>
@@ -534,15 +534,15 @@ impl CourseActivity {
             _ if self.playback.is_playing() => return false,
             // A turn of a level has ended.
             (Ticked::Goal, Some(attempt)) => {
-                attempt.advance_to_next_turn(&mut cx.session);
+                attempt.advance_to_next_turn(&mut cx.run);
                 self.sync_view_and_record_win(cx);
             }
             // The learner's experiment has ended.
             (Ticked::Goal, None) => {
-                cx.session.forget_goal();
+                cx.run.forget_goal();
                 cx.pause();
             }
-            (Ticked::Violation, _) => cx.session.go_on(),
+            (Ticked::Violation, _) => cx.run.go_on(),
             _ => return false,
         }
         true
@@ -562,13 +562,13 @@ impl CourseActivity {
         }
         self.select_task_server(cx);
 
-        let selected = cx.view.selected(cx.session.cluster());
+        let selected = cx.view.selected(cx.run.cluster());
         let is_paused = cx.view.pace == Pace::Paused;
         let mut panel = panel::build_panel(self, selected, has_deviated, is_paused);
         if self.attempt.is_none() && !has_deviated {
-            panel.marks = self.build_log_annotations(cx.session.cluster(), cx.session.story());
+            panel.marks = self.build_log_annotations(cx.run.cluster(), cx.run.story());
         }
-        panel.shown = shown::choose_shown(self.kind, &panel, &cx.view.notes, cx.session.cluster());
+        panel.shown = shown::choose_shown(self.kind, &panel, &cx.view.notes, cx.run.cluster());
         cx.view.course = Some(Box::new(panel));
     }
 
@@ -656,7 +656,7 @@ impl CourseActivity {
     fn has_deviated_from_step(&self, cx: &Workspace) -> bool {
         // The cluster runs by itself here, so only the learner's commands count.
         if self.is_awaiting_first_command() {
-            return cx.session.user_action_count() > 0;
+            return cx.run.user_action_count() > 0;
         }
         self.attempt.is_none() && !self.playback.is_playing() && self.playback.needs_cluster_restore(cx)
     }

@@ -109,7 +109,7 @@ impl FreePlay {
         }
 
         self.answers.push(AnswerBranch {
-            branch: cx.session.history_position().branch,
+            branch: cx.run.history_position().branch,
             notes: Notes::from_steps(steps),
             playback: NotePlayback::default(),
         });
@@ -119,7 +119,7 @@ impl FreePlay {
     /// Swaps the notes on the screen if the user has entered or left the branch of an answer.
     fn show_notes_of_current_branch(&mut self, cx: &mut Workspace) {
         // A branch inherits the notes of its nearest ancestor that is an answer.
-        let lineage = cx.session.branch_lineage(cx.session.history_position().branch);
+        let lineage = cx.run.branch_lineage(cx.run.history_position().branch);
         let answer_index = lineage.iter().find_map(|branch| self.find_answer(*branch));
         let shown_index = self.shown_answer.as_ref().map(|answer| answer.index);
         if answer_index == shown_index {
@@ -180,9 +180,9 @@ impl FreePlay {
         // Whatever has happened at the first note is the user's own run, even if a link has opened it.
         let has_turned =
             self.first_steps.is_none() && (cx.view.notes.current > 0 || cx.view.notes.is_answered);
-        let has_begun = cx.session.current_point() != cx.session.first_point();
+        let has_begun = cx.run.current_point() != cx.run.first_point();
         let is_own_run = (has_begun && !has_turned) || self.playback.has_left_note(cx);
-        cx.session.story_mut().is_at_note = !is_own_run;
+        cx.run.story_mut().is_at_note = !is_own_run;
     }
 
     /// Shows the next note or first-steps hint if the current one is over. Must be called after the
@@ -206,11 +206,11 @@ impl FreePlay {
             return;
         }
 
-        if first_steps.detect_end_of_tour(cx.session.cluster(), cx.view.last_leader, cx.session.commands()) {
+        if first_steps.detect_end_of_tour(cx.run.cluster(), cx.view.last_leader, cx.run.commands()) {
             self.first_steps = None;
             cx.view.notes = Notes::default();
         } else {
-            first_steps.follow(cx.session.cluster(), cx.view.last_leader, &mut cx.view.notes);
+            first_steps.follow(cx.run.cluster(), cx.view.last_leader, &mut cx.view.notes);
         }
     }
 }

@@ -16,8 +16,8 @@ use crate::workspace::Workspace;
 /// Lets the guide watch the current note's condition. Must be called before the cluster can change.
 pub(super) fn watch_current_note(guide: &mut Guide, cx: &Workspace) {
     let notes = &cx.view.notes;
-    guide.look(cx.session.cluster());
-    guide.watch_step(&notes.steps, notes.current, cx.session.commands().len());
+    guide.look(cx.run.cluster());
+    guide.watch_step(&notes.steps, notes.current, cx.run.commands().len());
 }
 
 /// Shows the next note if the condition of the current one is met, and returns true in that case.
@@ -38,12 +38,7 @@ pub(super) fn advance_note_if_condition_met(
     }
 
     let notes = &mut cx.view.notes;
-    let is_condition_met = guide.follow(
-        &notes.steps,
-        notes.current,
-        cx.session.cluster(),
-        cx.session.commands(),
-    );
+    let is_condition_met = guide.follow(&notes.steps, notes.current, cx.run.cluster(), cx.run.commands());
     if !is_condition_met || notes.is_answered {
         return false;
     }

@@ -110,7 +110,7 @@ impl SlidePace {
             }
 
             let waiting_reads = count_waiting_reads(cx);
-            let has_news = self.record_state_and_detect_change(cx.session.cluster(), waiting_reads);
+            let has_news = self.record_state_and_detect_change(cx.run.cluster(), waiting_reads);
             if has_news {
                 self.time_without_news = Duration::ZERO;
                 break;
@@ -121,7 +121,7 @@ impl SlidePace {
 
     /// Returns the speed for the next tick: the view's speed, unless a message must be watched.
     fn choose_speed(&self, cx: &Workspace) -> Speed {
-        let cluster = cx.session.cluster();
+        let cluster = cx.run.cluster();
 
         // Heartbeats usually pass quickly. But a read waits for them, and they can carry a commit.
         let is_finale = self
@@ -155,7 +155,7 @@ impl SlidePace {
 
 /// Counts the clients' reads on the screen that are still waiting for an answer.
 fn count_waiting_reads(cx: &Workspace) -> usize {
-    let requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
+    let requests = cx.run.latest_client_requests(request::SHOWN_REQUEST_COUNT);
     requests
         .iter()
         .filter(|request| {

@@ -103,7 +103,7 @@ pub enum NextTurn {
 }
 
 fn current_run_point(cx: &Workspace) -> RunPoint {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     RunPoint {
         now: cluster.now,
         trace_hash: cluster.trace_hash,
@@ -130,26 +130,26 @@ fn execute_slide_and_set_goal(cx: &mut Workspace, slide: &LectureSlide) -> Resul
     };
 
     // A rehearsed run contains its commands and its goal.
-    cx.session.go_on();
+    cx.run.go_on();
     cx.view.violation = None;
-    cx.session.set_goal_from_run_segment(run);
+    cx.run.set_goal_from_run_segment(run);
     Ok(())
 }
 
 /// Executes the commands of a note, and sets the goal that it waits for.
 pub(super) fn execute_note_and_set_goal(cx: &mut Workspace, note: &LectureNote) -> Result<(), CommandError> {
-    cx.session.go_on();
+    cx.run.go_on();
     cx.view.violation = None;
 
     let min_duration = Duration::from_millis(u64::from(note.for_ms.unwrap_or_default()));
-    cx.session.aim_at(note.until.clone(), min_duration);
+    cx.run.aim_at(note.until.clone(), min_duration);
 
     for command in &note.commands {
-        cx.session.execute_scripted_command(command.clone())?;
+        cx.run.execute_scripted_command(command.clone())?;
     }
 
     // If the commands started a new branch, discard the record of the branch that they left.
-    cx.session.take_left();
+    cx.run.take_left();
     Ok(())
 }
 
@@ -395,17 +395,17 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
         // A note that fails also ends, so that the next `PgDn` does not repeat the error.
         let result = execute_slide_and_set_goal(cx, self.current_slide());
-        if result.is_err() || cx.session.is_at_goal() {
+        if result.is_err() || cx.run.is_at_goal() {
             self.pause_after_note(cx);
             return result;
         }
 
         // A command itself can violate a guarantee. Show the violation, but don't stop for it.
-        cx.view.violation = cx.session.violation();
+        cx.view.violation = cx.run.violation();
         self.hide_violation_in_story(&mut cx.view, self.position_after_playing());
-        cx.session.go_on();
+        cx.run.go_on();
 
-        self.goal_deadline = Some(cx.session.goal_deadline());
+        self.goal_deadline = Some(cx.run.goal_deadline());
         cx.view.pace = Pace::Running;
         Ok(())
     }
@@ -413,18 +413,18 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Runs to the end of the current note without animation.
     pub(super) fn skip_to_end_of_note(&mut self, cx: &mut Workspace) {
         cx.autosave_before_blocking();
-        let is_goal_met = cx.session.finish_goal(self.goal_deadline.unwrap_or_default());
+        let is_goal_met = cx.run.finish_goal(self.goal_deadline.unwrap_or_default());
         self.finish_note(cx, is_goal_met);
     }
 
     /// Pauses, and shows the position that follows the played note.
     fn pause_after_note(&mut self, cx: &mut Workspace) {
-        cx.session.forget_goal();
+        cx.run.forget_goal();
         cx.pause();
         self.goal_deadline = None;
 
         let rehearsed_run = self.current_slide().run.as_ref();
-        let has_diverged = rehearsed_run.is_some_and(|run| run.hash != cx.session.cluster().trace_hash);
+        let has_diverged = rehearsed_run.is_some_and(|run| run.hash != cx.run.cluster().trace_hash);
         self.show_position(cx, self.position_after_playing());
 
         // If the lecturer has acted while the note was playing, the next `PgDn` must restore the plan.
@@ -472,7 +472,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let mut slide_view = View::default();
         for command in &self.slide_at(position).view_commands {
             // Ignore errors: the command may name a server of an earlier cluster.
-            let _ = apply_view_command(&mut slide_view, command, cx.session.cluster());
+            let _ = apply_view_command(&mut slide_view, command, cx.run.cluster());
         }
 
         cx.view.shows_fields = slide_view.shows_fields;
@@ -485,8 +485,8 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// `played_count` selects the cluster, because a slide can restart its scene.
     fn play_setup_run(&self, cx: &mut Workspace, scene: usize, played_count: usize) {
         if let Some(setup) = self.scenes[scene].find_latest_cluster_setup(played_count) {
-            cx.session.set_goal_from_run_segment(&setup.run);
-            cx.session.finish_goal(setup.run.until);
+            cx.run.set_goal_from_run_segment(&setup.run);
+            cx.run.finish_goal(setup.run.until);
         }
     }
 
@@ -498,7 +498,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         };
 
         self.hide_violation_in_story(&mut cx.view, self.position_after_playing());
-        let is_over = is_goal_met || cx.session.cluster().now >= deadline;
+        let is_over = is_goal_met || cx.run.cluster().now >= deadline;
         if is_over {
             self.finish_note(cx, is_goal_met);
         }
@@ -572,11 +572,11 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             // If a slide can't be played, the user has already seen the error.
             let result = execute_slide_and_set_goal(cx, slide);
             if result.is_ok() {
-                cx.session.finish_goal(cx.session.goal_deadline());
+                cx.run.finish_goal(cx.run.goal_deadline());
             }
         }
 
-        cx.session.forget_goal();
+        cx.run.forget_goal();
         cx.view.pace = Pace::Paused;
         self.goal_deadline = None;
         self.show_position(cx, position);
@@ -587,18 +587,18 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     fn show_position(&mut self, cx: &mut Workspace, position: SlidePosition) {
         self.position = position;
         self.planned_point = Some(current_run_point(cx));
-        cx.view.violation = cx.session.violation();
+        cx.view.violation = cx.run.violation();
         self.hide_violation_in_story(&mut cx.view, position);
         self.apply_view_settings(cx, position);
 
         // Highlight the server's decision that the last played slide was about.
         let played_slides = &self.current_scene().slides[..position.count_done_steps()];
         let last_run = played_slides.last().and_then(|slide| slide.run.as_ref());
-        cx.session
+        cx.run
             .move_cursor_to_decision_of(last_run.and_then(|run| run.decider));
 
         // The screen must not give away the answer to a later question.
-        cx.session.story_mut().is_asked_in_later_part = self.has_question_in_later_scene(position);
+        cx.run.story_mut().is_asked_in_later_part = self.has_question_in_later_scene(position);
 
         cx.view.notes = Notes {
             steps: self

@@ -42,11 +42,11 @@ impl TaskActivity {
             }
         }
 
-        let cluster = cx.session.cluster();
+        let cluster = cx.run.cluster();
         let state = GradedState {
             trace_hash: cluster.trace_hash,
             now: cluster.now,
-            work_done: cx.session.user_action_count(),
+            work_done: cx.run.user_action_count(),
         };
         let is_running = wall_time.is_some() && cx.view.pace != Pace::Paused;
         let is_throttled = is_running && self.time_since_grading < GRADING_INTERVAL;
@@ -56,10 +56,7 @@ impl TaskActivity {
 
         self.last_graded = Some(state);
         self.time_since_grading = Duration::ZERO;
-        cx.view.assignment = cx
-            .files
-            .grade_for_task_panel(cx.session.run_so_far())
-            .map(Box::new);
+        cx.view.assignment = cx.files.grade_for_task_panel(cx.run.run_so_far()).map(Box::new);
 
         // If the task's dialog is open, it shows the new grade, too.
         if let Some(Overlay::Task(progress)) = &mut cx.view.overlay

@@ -81,11 +81,11 @@ impl App {
         }
 
         slides::watch_current_note(cx, &mut self.navigator.activity);
-        let work_before = cx.session.user_action_count();
+        let work_before = cx.run.user_action_count();
         if let Some(follow_up) = self.call_handler(action) {
             self.execute_follow_up(follow_up);
         }
-        if self.workspace.session.user_action_count() > work_before {
+        if self.workspace.run.user_action_count() > work_before {
             // An earlier warning about unsaved work does not cover the new work.
             self.workspace.autosave.refused_leave = None;
         }
@@ -138,7 +138,7 @@ impl App {
             Action::Redo => travel::redo_command(cx),
             Action::EndExcursion => excursion::end_excursion(navigator, cx),
             Action::Branch(name) => travel::switch_to_branch(cx, &name),
-            Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.cluster().now),
+            Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.run.cluster().now),
             Action::Slower => time::change_speed(cx, TimeDirection::Back),
             Action::Faster => time::change_speed(cx, TimeDirection::Forward),
             Action::SetSpeed(speed) => cx.view.speed = speed,
@@ -193,7 +193,7 @@ impl App {
             Action::TogglePresenter => cx.view.presents = !cx.view.presents,
             Action::ToggleFields => cx.view.shows_fields = !cx.view.shows_fields,
             Action::Zoom(pane) => cx.view.zoom = pane,
-            Action::Filter(text) => cx.session.story_mut().show_only(Filter::new(&text)),
+            Action::Filter(text) => cx.run.story_mut().show_only(Filter::new(&text)),
             Action::OnMessage(verb) => messages::apply_message_verb(cx, verb),
             Action::ListOnly(id) => messages::toggle_message_server_filter(cx, id),
             Action::FoldMessages => messages::toggle_routine_messages(cx),
@@ -319,9 +319,9 @@ impl App {
     /// Executes `heal all`, and tells the user about a fault that it does not end.
     fn end_all_faults(&mut self) {
         let cx = &mut self.workspace;
-        let commands = build_heal_all_commands(cx.session.cluster(), cx.session.disk_overrides());
+        let commands = build_heal_all_commands(cx.run.cluster(), cx.run.disk_overrides());
         let colon = cx.toast_state.command_prefix();
-        if let Some(notice) = describe_fault_left_after_healing(cx.session.cluster(), colon) {
+        if let Some(notice) = describe_fault_left_after_healing(cx.run.cluster(), colon) {
             cx.show_notice(notice);
         } else if commands.is_empty() {
             cx.show_notice("No fault is on");
@@ -343,17 +343,17 @@ impl App {
             return;
         }
 
-        let count_before = cx.session.commands().len();
+        let count_before = cx.run.commands().len();
         for command in commands {
-            let count = self.workspace.session.commands().len();
+            let count = self.workspace.run.commands().len();
             self.dispatch(Action::Do(command));
 
             // The session records only the commands that the cluster accepts.
-            let is_accepted = self.workspace.session.commands().len() > count;
+            let is_accepted = self.workspace.run.commands().len() > count;
             if !is_accepted {
                 break;
             }
         }
-        self.workspace.session.join_commands_for_undo(count_before);
+        self.workspace.run.join_commands_for_undo(count_before);
     }
 }

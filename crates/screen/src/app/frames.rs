@@ -28,7 +28,7 @@ impl App {
             slide: activity.shown_slide(&cx.view),
             is_unsaved: self.unsaved().is_some(),
             resumes_lecture: activity.resumes_lecture(&cx.view, TimeDirection::Forward),
-            ..FrameInput::from_session_with_preview(&cx.session, &cx.view)
+            ..FrameInput::from_session_with_preview(&cx.run, &cx.view)
         }
     }
 

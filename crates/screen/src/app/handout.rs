@@ -56,10 +56,10 @@ pub fn handout(opening: Opening, files: ScreenFiles, page_url: &str) -> Result<L
     }
 
     play_and_visit_each_slide(cx, *prepared, |cx, slide, position| {
-        cx.view.last_leader = cx.view.followed_leader(cx.session.cluster());
-        cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
+        cx.view.last_leader = cx.view.followed_leader(cx.run.cluster());
+        cx.view.requests = cx.run.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         cx.view.toast = None;
-        handout.add_slide(&FrameInput::from_session(&cx.session, &cx.view), slide, position);
+        handout.add_slide(&FrameInput::from_session(&cx.run, &cx.view), slide, position);
     });
     Ok(handout)
 }

@@ -96,7 +96,7 @@ impl App {
         }
         cx.view.toast = None;
 
-        let has_arrived = cx.session.go_to_line(line);
+        let has_arrived = cx.run.go_to_line(line);
         let has_succeeded = travel::pause_and_report_jump(cx, has_arrived);
         if has_succeeded {
             self.update(Action::WhyLine(line));

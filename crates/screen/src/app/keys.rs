@@ -164,7 +164,7 @@ impl App {
         let first_digit = first_digit?;
         let second_digit = key_to_digit(key)?;
         let id = NodeId::new(10 * first_digit.number + second_digit);
-        let server_exists = self.workspace.session.cluster().node(id).is_some();
+        let server_exists = self.workspace.run.cluster().node(id).is_some();
         if !server_exists {
             return None;
         }
@@ -202,7 +202,7 @@ impl App {
             return KeyOutcome::Ignored;
         }
 
-        let is_plain_view = cx.view.zoom.is_none() && cx.session.story().filter().is_none();
+        let is_plain_view = cx.view.zoom.is_none() && cx.run.story().filter().is_none();
         match key.code {
             KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(TimeDirection::Forward)),
             KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(TimeDirection::Back)),
@@ -227,7 +227,7 @@ impl App {
             return KeyOutcome::Ignored;
         }
 
-        let nodes = &self.workspace.session.cluster().nodes;
+        let nodes = &self.workspace.run.cluster().nodes;
         let begins_longer_number =
             |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
         match (first_digit, key_to_digit(key)) {

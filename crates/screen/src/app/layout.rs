@@ -39,7 +39,7 @@ impl App {
         // The node tab is shown only for an explicitly selected server, not for a followed leader.
         let previous_selection = self.workspace.view.selection;
         if tab == Tab::Node
-            && let Some(id) = self.workspace.view.selected(self.workspace.session.cluster())
+            && let Some(id) = self.workspace.view.selected(self.workspace.run.cluster())
         {
             self.workspace.view.selection = Selection::Node(id);
         }
@@ -55,11 +55,11 @@ impl App {
     pub(super) fn refresh_disk_records(&mut self) {
         let is_disk_visible = self.workspace.view.tab == Tab::Disk && self.is_inspector_visible();
         let server = if is_disk_visible {
-            self.workspace.view.selected(self.workspace.session.cluster())
+            self.workspace.view.selected(self.workspace.run.cluster())
         } else {
             None
         };
-        self.workspace.session.read_disk(server);
+        self.workspace.run.read_disk(server);
     }
 
     /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
@@ -69,7 +69,7 @@ impl App {
         let Some(visible_lines) = draw::visible_story_lines(&self.frame_input(), area) else {
             return;
         };
-        let story = self.workspace.session.story();
+        let story = self.workspace.run.story();
         let last_visible_row = story.row_of_line(visible_lines.end - 1);
 
         match direction {
@@ -93,7 +93,7 @@ impl App {
 
     /// Scrolls the disk records if they are visible, else the logs.
     pub(super) fn scroll_disk_or_logs(&mut self, direction: TimeDirection) {
-        if self.workspace.session.disk().is_some() {
+        if self.workspace.run.disk().is_some() {
             self.scroll_disk(direction);
         } else {
             self.scroll_logs(direction);
@@ -109,7 +109,7 @@ impl App {
         else {
             return;
         };
-        let Some(records) = self.workspace.session.disk() else {
+        let Some(records) = self.workspace.run.disk() else {
             return;
         };
 
@@ -139,7 +139,7 @@ impl App {
         else {
             return;
         };
-        let nodes = self.workspace.session.cluster().nodes.iter();
+        let nodes = self.workspace.run.cluster().nodes.iter();
         let last_index = nodes
             .map(|node| node.log.last_index().number())
             .max()
@@ -156,7 +156,7 @@ impl App {
     /// the logs are not visible, zooms them.
     pub(super) fn reveal_last_entry(&mut self) {
         let cx = &self.workspace;
-        let has_server = cx.view.selected(cx.session.cluster()).is_some();
+        let has_server = cx.view.selected(cx.run.cluster()).is_some();
         if !has_server {
             return;
         }

@@ -47,7 +47,7 @@ impl App {
     /// Limits the wall time of a [`tick`](Self::tick), so that the next frame is not late. Without
     /// a limit, a tick simulates all of its time.
     pub fn limit_work(&mut self, limit: Duration, clock: Clock) {
-        self.workspace.session.limit_work(limit, clock);
+        self.workspace.run.limit_work(limit, clock);
     }
 
     /// Advances the application by `elapsed` wall time, and the cluster with it unless it is
@@ -59,7 +59,7 @@ impl App {
 
         // These continue while time is paused.
         recovery::advance_recovery_for_frame(cx, &mut self.navigator.activity);
-        cx.session.receive();
+        cx.run.receive();
         cx.show_session_error();
 
         if cx.is_time_running() {

@@ -127,7 +127,7 @@ impl<'a> LineRunner<'a> {
     }
 
     pub(super) fn run_position(&self) -> RunPosition {
-        let (branch, moment, _) = self.app.workspace.session.position_and_branch_end();
+        let (branch, moment, _) = self.app.workspace.run.position_and_branch_end();
         RunPosition {
             cluster_number: self.app.workspace.toast_state.opening_count,
             branch,
@@ -154,7 +154,7 @@ impl<'a> LineRunner<'a> {
         let is_verdict_at_prompt = cx.toast_state.is_at_prompt && cx.toast_state.verdict.is_some();
 
         // The usual verdict on typed logs names the key `e`, which has no equivalent at the prompt.
-        if is_verdict_at_prompt && navigator.activity.is_editing_logs(&cx.session) {
+        if is_verdict_at_prompt && navigator.activity.is_editing_logs(&cx.run) {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
         if is_verdict_at_prompt && navigator.should_undo_return_to_previous_screen(cx) {
@@ -245,7 +245,7 @@ impl<'a> LineRunner<'a> {
 
         // `elect S1` must take effect before `write x=1`, for example.
         if self.pending_commands().is_some()
-            && let Some(previous) = self.app.workspace.session.commands().last()
+            && let Some(previous) = self.app.workspace.run.commands().last()
             && must_finish_before_next(&previous.command, verb.kind)
         {
             self.complete_previous_command();
@@ -262,7 +262,7 @@ impl<'a> LineRunner<'a> {
         }
 
         let parse_result = palette::parse_line(text, &self.command_scope());
-        if parse_result.is_err() && refers_to_missing_leader(text, self.app.workspace.session.cluster()) {
+        if parse_result.is_err() && refers_to_missing_leader(text, self.app.workspace.run.cluster()) {
             self.wait_for_prerequisite(CommandPrerequisite::Leader);
             return palette::parse_line(text, &self.command_scope());
         }
@@ -285,7 +285,7 @@ impl<'a> LineRunner<'a> {
             }
             // The screen would draw another seed.
             Action::Open(Opening::New(nodes, None)) => {
-                let seed = self.app.workspace.session.cluster().seed;
+                let seed = self.app.workspace.run.cluster().seed;
                 Ok(Action::Open(Opening::New(nodes, Some(seed))))
             }
             action => Ok(action),
@@ -352,11 +352,11 @@ impl<'a> LineRunner<'a> {
         }
 
         // Remember the state before the command.
-        let cluster = self.app.workspace.session.cluster();
+        let cluster = self.app.workspace.run.cluster();
         let leader_before = cluster.leaders().first().map(|leader| leader.id);
         let position_before = self.run_position();
         let pending = self.pending_commands().unwrap_or(PendingCommands {
-            first_index: self.app.workspace.session.commands().len(),
+            first_index: self.app.workspace.run.commands().len(),
             had_leader: leader_before.is_some(),
             position: position_before,
         });
@@ -364,7 +364,7 @@ impl<'a> LineRunner<'a> {
         // A cluster command lets time continue after a violation.
         let is_cluster_command = parsed.verb.and_then(find_verb_by_name).is_some();
         if is_cluster_command {
-            self.app.workspace.session.go_on();
+            self.app.workspace.run.go_on();
         }
         self.app.dispatch_typed_line(parsed.clone());
 
@@ -407,7 +407,7 @@ impl<'a> LineRunner<'a> {
         if has_moved_since || waits_for_clock_time {
             return None;
         }
-        let session = &mut self.app.workspace.session;
+        let session = &mut self.app.workspace.run;
         session.find_end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
     }
 
@@ -415,7 +415,7 @@ impl<'a> LineRunner<'a> {
     /// the prerequisite is known to be out of reach.
     fn wait_for_prerequisite(&mut self, prerequisite: CommandPrerequisite) -> bool {
         let wait = prerequisite.to_wait_command();
-        if self.app.workspace.session.would_wait_time_out(&wait) {
+        if self.app.workspace.run.would_wait_time_out(&wait) {
             return false;
         }
 
@@ -454,7 +454,7 @@ impl<'a> LineRunner<'a> {
         };
 
         // If the commands have removed a leader, the next election is part of their effect.
-        let timed_commands = &self.app.workspace.session.commands()[pending.first_index..];
+        let timed_commands = &self.app.workspace.run.commands()[pending.first_index..];
         let commands = timed_commands.iter().map(|timed| &timed.command);
         let includes_election = pending.had_leader && effect_includes_elections(commands);
         self.advance_cluster_and_report_stop(|runner| {
@@ -464,13 +464,13 @@ impl<'a> LineRunner<'a> {
 
     /// True if commands have not had their effect yet, and no violation has stopped time.
     pub(super) fn has_unsettled_commands(&self) -> bool {
-        self.pending_commands().is_some() && self.app.workspace.session.violation().is_none()
+        self.pending_commands().is_some() && self.app.workspace.run.violation().is_none()
     }
 
     /// Lets time run until the cluster has settled.
     pub(super) fn run_until_settled(&mut self) {
         let follows_command = self.pending_commands().is_some();
-        let start_line_count = self.app.workspace.session.world_mut().told();
+        let start_line_count = self.app.workspace.run.world_mut().told();
         self.advance_cluster_and_report_stop(|runner| runner.run_until_settled(follows_command));
 
         // A later `until` line may wait for something that has happened in this period.
@@ -492,13 +492,13 @@ impl<'a> LineRunner<'a> {
     ) {
         self.pending = None;
         let cx = &mut self.app.workspace;
-        if cx.session.is_manual() {
+        if cx.run.is_manual() {
             return;
         }
 
         self.app.navigator.activity.stop_playback();
         let outcome = time::advance_session_with_guide(cx, &mut self.app.navigator.activity, run_session);
-        cx.view.violation = cx.session.violation();
+        cx.view.violation = cx.run.violation();
 
         travel::announce_new_branch(cx);
         if outcome == WaitOutcome::Stopped {

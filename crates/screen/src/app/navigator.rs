@@ -92,15 +92,15 @@ impl Navigator {
 
         match self.activity.opening_at_current_position() {
             Some(position) => Opening::to_url_params(&position),
-            None if self.activity.is_editing_logs(&cx.session) => self.address.clone(),
+            None if self.activity.is_editing_logs(&cx.run) => self.address.clone(),
             None => Vec::new(),
         }
     }
 
     /// False if opening the current address would reproduce the run.
     fn has_changed_run(&self, cx: &Workspace) -> bool {
-        let is_described_by_address = self.activity.opening_at_current_position().is_some()
-            || self.activity.is_editing_logs(&cx.session);
+        let is_described_by_address =
+            self.activity.opening_at_current_position().is_some() || self.activity.is_editing_logs(&cx.run);
         !is_described_by_address && (self.action_count > 0 || cx.has_work())
     }
 
@@ -131,7 +131,7 @@ impl Navigator {
             return None;
         };
         let notes = &cx.view.notes;
-        let is_at_start_of_note = cx.session.story().is_at_note && !notes.is_answered && !notes.hidden;
+        let is_at_start_of_note = cx.run.story().is_at_note && !notes.is_answered && !notes.hidden;
         if !is_at_start_of_note || !shipped_names().any(|included| included == name) {
             return None;
         }

@@ -187,7 +187,7 @@ impl<'a> Repl<'a> {
 
         // Listing the contents of the state machines is slow, so skip it if the reply needs none.
         let omits_contents = !self.may_need_machine_contents(&parsed.action);
-        let session = &mut self.runner.app.workspace.session;
+        let session = &mut self.runner.app.workspace.run;
         session.set_omits_machine_contents(omits_contents);
 
         // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
@@ -252,7 +252,7 @@ impl<'a> Repl<'a> {
             .on_success
             .or_else(|| self.format_old_leader_hint(parsed));
         let cluster_number_before = self.runner.run_position().cluster_number;
-        let command_count_before = self.runner.app.workspace.session.commands().len();
+        let command_count_before = self.runner.app.workspace.run.commands().len();
 
         // A task may forbid the command that the advice names.
         let is_in_task = self.runner.app.workspace.view.assignment.is_some();
@@ -311,7 +311,7 @@ impl<'a> Repl<'a> {
     /// True if the latest line gave a command that counts as a single step: any command in manual
     /// mode, or a command that triggers one event while time is paused.
     fn has_single_stepped(&self, command_count_before: usize) -> bool {
-        let session = &self.runner.app.workspace.session;
+        let session = &self.runner.app.workspace.run;
         let mut new_commands = session.commands().iter().skip(command_count_before);
         let Some(last_command) = new_commands.next_back() else {
             return false;
@@ -385,7 +385,7 @@ impl<'a> Repl<'a> {
         }
 
         let cx = &self.runner.app.workspace;
-        let (_, _, branch_end) = cx.session.position_and_branch_end();
+        let (_, _, branch_end) = cx.run.position_and_branch_end();
         let is_new_cluster = branch_end.at.nanos() == 0
             && cx.view.notes.steps.is_empty()
             && !cx.current_frame().is_about_logs();
@@ -415,14 +415,14 @@ impl<'a> Repl<'a> {
     /// Executes a line that goes to another moment, and prints the event or the situation there.
     fn execute_time_travel(&mut self, parsed: &TypedLine) -> Result<(), LineError> {
         self.print_updates();
-        let story_line_before = self.runner.app.workspace.session.here();
-        let was_mirrored = self.runner.app.workspace.session.is_mirrored_to_data_folder();
+        let story_line_before = self.runner.app.workspace.run.here();
+        let was_mirrored = self.runner.app.workspace.run.is_mirrored_to_data_folder();
 
         self.runner.execute_line(parsed)?;
         self.finish_running_to_next_event();
 
         let app = &mut *self.runner.app;
-        let has_stopped_mirroring = was_mirrored && !app.workspace.session.is_mirrored_to_data_folder();
+        let has_stopped_mirroring = was_mirrored && !app.workspace.run.is_mirrored_to_data_folder();
         if app.navigator.is_in_data_folder && has_stopped_mirroring {
             app.workspace
                 .show_notice("Your data folder keeps the later state, until you give a command here");
@@ -437,7 +437,7 @@ impl<'a> Repl<'a> {
             Action::ToRow(_) | Action::NextLine | Action::PreviousLine | Action::ToMark(_)
         );
         if steps_to_event
-            && let Some(story_line) = self.runner.app.workspace.session.here()
+            && let Some(story_line) = self.runner.app.workspace.run.here()
             && Some(story_line) != story_line_before
         {
             story::print_event(&input, story_line, &mut self.reply.printout);
@@ -453,7 +453,7 @@ impl<'a> Repl<'a> {
     fn finish_running_to_next_event(&mut self) {
         let cx = &mut self.runner.app.workspace;
         let activity = &mut self.runner.app.navigator.activity;
-        let mut has_time_left = cx.session.start_wait_timer();
+        let mut has_time_left = cx.run.start_wait_timer();
         while cx.view.pace == Pace::ToNextLine && has_time_left() {
             let tick_outcome = time::advance_session_with_guide(cx, activity, |runner| runner.finish_line());
             time::handle_tick_result(cx, activity, tick_outcome);
@@ -523,7 +523,7 @@ impl<'a> Repl<'a> {
         match pane {
             PrintedPane::Json => {
                 let names = app.workspace.server_names().clone();
-                if let Some(world) = app.workspace.session.world_mut().as_simulated() {
+                if let Some(world) = app.workspace.run.world_mut().as_simulated() {
                     out.push_verbatim((self.format_json_report)(world.world_mut(), &names));
                 }
             }
@@ -535,7 +535,7 @@ impl<'a> Repl<'a> {
             PrintedPane::Tab(tab) => {
                 if *tab == Tab::Disk {
                     let cx = &mut app.workspace;
-                    cx.session.read_disk(cx.view.selected(cx.session.cluster()));
+                    cx.run.read_disk(cx.view.selected(cx.run.cluster()));
                 }
                 panes::print_inspector_tab(*tab, &app.frame_input(), out);
             }
@@ -559,7 +559,7 @@ impl<'a> Repl<'a> {
         app.workspace.view.shows_fields = false;
         app.workspace.close_outdated_explanation();
         if *pane == PrintedPane::Story {
-            app.workspace.session.story_mut().show_only(None);
+            app.workspace.run.story_mut().show_only(None);
         }
     }
 

@@ -105,7 +105,7 @@ impl App {
     ///
     /// Returns the reason if the files can't be written. The servers then run without files.
     pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
-        let Some(world) = self.workspace.session.world_mut().as_simulated() else {
+        let Some(world) = self.workspace.run.world_mut().as_simulated() else {
             return Ok(());
         };
         world
@@ -183,7 +183,7 @@ impl App {
             // A line can name a server that joins during the script, so replay the script first.
             self.catch_up();
 
-            let result = apply_view_command(&mut self.workspace.view, line, self.workspace.session.cluster());
+            let result = apply_view_command(&mut self.workspace.view, line, self.workspace.run.cluster());
             match result {
                 Ok(Action::Report) => {
                     self.workspace
@@ -197,12 +197,12 @@ impl App {
 
     /// Returns the labels of the shown cluster, if it has any.
     pub fn cluster_labels(&self) -> Option<&LogTableLabels> {
-        self.workspace.session.story().labels()
+        self.workspace.run.story().labels()
     }
 
     /// Makes the header say that the shown run has failed its test.
     pub fn mark_run_as_failed(&mut self) {
-        self.workspace.session.has_failed = true;
+        self.workspace.run.has_failed = true;
     }
 
     /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.

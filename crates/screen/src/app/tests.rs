@@ -101,7 +101,7 @@ fn leader_id(keyboard: &Keyboard) -> NodeId {
 
 /// Returns the commands that the session has recorded, without their times.
 fn recorded_commands(keyboard: &Keyboard) -> Vec<Command> {
-    let commands = keyboard.app.workspace.session.commands().iter();
+    let commands = keyboard.app.workspace.run.commands().iter();
     commands.map(|timed| timed.command.clone()).collect()
 }
 

@@ -39,7 +39,7 @@ pub(crate) enum LeaveReason {
 impl Workspace {
     /// True if the user has changed the run, in this session or in the save that it continues.
     pub(crate) fn has_work(&self) -> bool {
-        self.session.user_action_count() > 0 || self.autosave.saver.continued_version.is_some()
+        self.run.user_action_count() > 0 || self.autosave.saver.continued_version.is_some()
     }
 
     /// Returns the state that decides whether another save is needed.
@@ -48,8 +48,8 @@ impl Workspace {
         let (note, is_answered) = self.autosave.note_to_save.unwrap_or(note_on_screen);
 
         AutosaveFingerprint {
-            work_done: self.session.user_action_count(),
-            extent: self.session.position_and_branch_end(),
+            work_done: self.run.user_action_count(),
+            extent: self.run.position_and_branch_end(),
             note,
             is_answered,
             is_running: self.view.pace == Pace::Running,
@@ -79,11 +79,11 @@ impl Workspace {
         let (past, mut pose) = if let Some(recovery) = &self.recovery {
             (recovery.past().clone(), recovery.saved_undo_state())
         } else {
-            self.files.update_progress(self.session.whole_run(), note);
-            (self.session.to_saved_past(), self.session.to_saved_undo_state())
+            self.files.update_progress(self.run.whole_run(), note);
+            (self.run.to_saved_past(), self.run.to_saved_undo_state())
         };
 
-        self.session.world_mut().replace_past(Some(Past {
+        self.run.world_mut().replace_past(Some(Past {
             note,
             is_answered,
             ..past
@@ -104,7 +104,7 @@ impl Workspace {
     /// Returns the run with its past and the state of the screen, or `None` if it can't be saved.
     pub(crate) fn capture_run_for_save(&mut self) -> Option<SavedRun> {
         let pose = self.prepare_save();
-        let mut run = self.files.capture_run(self.session.world_mut())?;
+        let mut run = self.files.capture_run(self.run.world_mut())?;
         run.pose = pose;
         Some(run)
     }
@@ -141,12 +141,12 @@ impl Workspace {
         let started_at = self.autosave.saver.now();
         let is_work = self.has_work();
         self.autosave.saver.saved_fingerprint = Some(self.current_fingerprint());
-        self.session.sync_files();
+        self.run.sync_files();
 
         // If the host has no history of saves, the files write `last` directly.
         let Some(slots) = self.autosave.saver.slots.clone() else {
             let pose = self.prepare_plain_save();
-            let path = self.files.save_last(self.session.world_mut(), pose);
+            let path = self.files.save_last(self.run.world_mut(), pose);
             let failure = path.err().map(String::from);
             self.autosave.saver.record_direct_save(failure, started_at);
             return;
@@ -160,7 +160,7 @@ impl Workspace {
 
         let to_save = RunToSave {
             title: self.title_for_autosave(&run),
-            summary: summarize_run(&run, self.session.cluster()),
+            summary: summarize_run(&run, self.run.cluster()),
             run,
             is_work,
             continued_version: self.autosave.saver.continued_version,
@@ -207,7 +207,7 @@ impl Workspace {
     /// True if the run has work that is in no save, and that automatic saving can't store.
     pub(crate) fn has_unsaved_work(&self) -> bool {
         let saver = &self.autosave.saver;
-        let work_done = self.session.user_action_count();
+        let work_done = self.run.user_action_count();
         if work_done == 0 || saver.settled_work == Some(work_done) {
             return false;
         }

@@ -11,12 +11,12 @@ impl Workspace {
     /// Updates the parts of the view that are derived from the cluster, such as the followed
     /// leader, the server that `r` restarts, and the latest requests.
     pub(crate) fn refresh_view(&mut self) {
-        self.view.last_leader = self.view.followed_leader(self.session.cluster());
+        self.view.last_leader = self.view.followed_leader(self.run.cluster());
         self.view.stopped_last = self.find_server_to_restart();
         self.close_outdated_explanation();
-        self.view.requests = match self.session.moment_preview() {
+        self.view.requests = match self.run.moment_preview() {
             Some(moment_preview) => moment_preview.requests.clone(),
-            None => self.session.latest_client_requests(request::SHOWN_REQUEST_COUNT),
+            None => self.run.latest_client_requests(request::SHOWN_REQUEST_COUNT),
         };
         self.drop_outdated_toast();
     }
@@ -24,13 +24,13 @@ impl Workspace {
     /// Returns the selected server if it is stopped, else the stopped server that the user stopped
     /// last, else any stopped server.
     pub(crate) fn find_server_to_restart(&self) -> Option<NodeId> {
-        let cluster = self.session.cluster();
+        let cluster = self.run.cluster();
         if cluster.nodes.iter().all(NodeView::is_up) {
             return None;
         }
 
         let selected = self.view.selected(cluster);
-        let newest_commands_first = self.session.commands().iter().rev();
+        let newest_commands_first = self.run.commands().iter().rev();
         let stopped_by_user = newest_commands_first.filter_map(|timed| match timed.command {
             Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) | Command::Freeze(id) => Some(id),
             _ => None,
@@ -49,12 +49,12 @@ impl Workspace {
     /// the preview of its moment.
     pub(crate) fn close_outdated_explanation(&mut self) {
         if let Some(Overlay::Why(why)) = &self.view.overlay {
-            let has_moved = why.position != self.session.position_and_branch_end();
+            let has_moved = why.position != self.run.position_and_branch_end();
             if !has_moved {
                 return;
             }
             self.view.overlay = None;
         }
-        self.session.end_moment_preview();
+        self.run.end_moment_preview();
     }
 }

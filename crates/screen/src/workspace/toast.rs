@@ -119,7 +119,7 @@ impl Workspace {
         // Log the pending story lines first, so that the journal stays in order.
         self.flush_story_to_journal();
         if let Some(journal) = &mut self.toast_state.journal {
-            let now = self.session.cluster().now;
+            let now = self.run.cluster().now;
             let marker = if is_error { '!' } else { '-' };
             journal.push(format!("{now:>9}  {marker} {text}"));
         }
@@ -137,7 +137,7 @@ impl Workspace {
     /// Moves the new lines of the story to the journal.
     pub(crate) fn flush_story_to_journal(&mut self) {
         let lines = self
-            .session
+            .run
             .story_mut()
             .unlogged_lines
             .as_mut()
@@ -156,7 +156,7 @@ impl Workspace {
     /// Shows the session's latest problem outside of the run, such as one with the servers' files.
     /// Discards earlier ones.
     pub(crate) fn show_session_error(&mut self) {
-        let latest_error = self.session.drain_complaints().pop();
+        let latest_error = self.run.drain_complaints().pop();
         if let Some(error) = latest_error {
             self.show_error(error);
             self.prolong_toast();
@@ -165,14 +165,14 @@ impl Workspace {
 
     /// Shows e.g. `There is no S7. The servers are S1 to S5`.
     pub(crate) fn show_missing_server_error(&mut self, id: NodeId) {
-        let error = format_missing_server_error(self.session.cluster(), self.server_names(), id);
+        let error = format_missing_server_error(self.run.cluster(), self.server_names(), id);
         self.show_error(error);
     }
 
     /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
     /// error gives that reason instead of `advice_to_wait`.
     pub(crate) fn show_no_leader_error(&mut self, advice_to_wait: String) {
-        let text = if let Some(unobserved) = UnobservedLeader::find(self.session.cluster()) {
+        let text = if let Some(unobserved) = UnobservedLeader::find(self.run.cluster()) {
             describe_unobserved_leader(unobserved, self.server_names())
         } else if let Some(reason) = self.current_frame().explain_why_no_leader() {
             format!("There is no leader. {reason}")
@@ -185,7 +185,7 @@ impl Workspace {
 
     /// Removes a "There is no leader" toast once a leader has been elected.
     pub(super) fn drop_outdated_toast(&mut self) {
-        if self.toast_state.reports_missing_leader && !self.session.cluster().leaders().is_empty() {
+        if self.toast_state.reports_missing_leader && !self.run.cluster().leaders().is_empty() {
             self.view.toast = None;
             self.toast_state.reports_missing_leader = false;
         }

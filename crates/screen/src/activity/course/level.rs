@@ -33,7 +33,7 @@ impl CourseActivity {
         let setup = LevelSetup::from_chapter(self.current_chapter(), has_rule);
         self.attempt = setup.map(|setup| {
             let moves = moves.unwrap_or(&setup.solution).to_vec();
-            LevelAttempt::start(&mut cx.session, setup, &moves, shows_initial_turn)
+            LevelAttempt::start(&mut cx.run, setup, &moves, shows_initial_turn)
         });
         self.sync_view_and_record_win(cx);
         Ok(())
@@ -180,7 +180,7 @@ impl CourseActivity {
     /// Uses a tool on the selected server, as the next move of the attempt.
     fn make_move_with_tool(&mut self, cx: &mut Workspace, tool: Tool) -> Result<(), String> {
         // Read the selection first, because skipping turns can change it.
-        let selected = cx.view.selected(cx.session.cluster());
+        let selected = cx.view.selected(cx.run.cluster());
         self.skip_running_turns(cx);
 
         if let Some(attempt) = &mut self.attempt
@@ -188,7 +188,7 @@ impl CourseActivity {
             && let Some(server) = selected
         {
             let level_move = attempt.validate_move(tool, server)?;
-            attempt.make_move(&mut cx.session, level_move);
+            attempt.make_move(&mut cx.run, level_move);
             self.sync_view_and_record_win(cx);
         } else {
             cx.show_notice("This try is over. You can undo your last move.");
@@ -198,7 +198,7 @@ impl CourseActivity {
 
     pub(super) fn skip_running_turns(&mut self, cx: &mut Workspace) {
         if let Some(attempt) = &mut self.attempt {
-            attempt.skip_remaining_turns(&mut cx.session);
+            attempt.skip_remaining_turns(&mut cx.run);
         }
         self.sync_view_and_record_win(cx);
     }
@@ -207,7 +207,7 @@ impl CourseActivity {
     /// is recorded. Must be called whenever a turn has started or ended.
     pub(super) fn sync_view_and_record_win(&mut self, cx: &mut Workspace) {
         let Some(attempt) = &self.attempt else { return };
-        cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
+        cx.view.requests = cx.run.latest_client_requests(request::SHOWN_REQUEST_COUNT);
 
         if attempt.state == AttemptState::Running {
             if let Some(LevelMove { tool, server }) = attempt.current_turn().played_move

@@ -16,7 +16,7 @@ const EXPERIMENT_DURATION: Duration = Duration::from_millis(450);
 
 /// Uses a tool that the step did not ask for, and lets time run to show its effect.
 pub(super) fn experiment_with_tool(cx: &mut Workspace, tool: Tool, server: NodeId) -> Result<(), String> {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     if let Some(refusal) = tool.explain_refusal_with_advice(server, cluster) {
         return Err(refusal);
     }
@@ -28,12 +28,12 @@ pub(super) fn experiment_with_tool(cx: &mut Workspace, tool: Tool, server: NodeI
     }
 
     // A violation halts the cluster, but must not end the experiment.
-    cx.session.go_on();
-    cx.session.command(command).map_err(|error| error.to_string())?;
-    cx.session.go_on();
+    cx.run.go_on();
+    cx.run.command(command).map_err(|error| error.to_string())?;
+    cx.run.go_on();
 
-    cx.session.take_left();
-    cx.session.aim_at(None, EXPERIMENT_DURATION);
+    cx.run.take_left();
+    cx.run.aim_at(None, EXPERIMENT_DURATION);
     cx.view.pace = Pace::Running;
     Ok(())
 }
@@ -41,7 +41,7 @@ pub(super) fn experiment_with_tool(cx: &mut Workspace, tool: Tool, server: NodeI
 /// Switches all rules on and restores the default timers, so that the playground gets ordinary
 /// Raft.
 pub(crate) fn restore_default_rules_and_timers(cx: &mut Workspace) {
-    let settings = cx.session.cluster().settings.clone();
+    let settings = cx.run.cluster().settings.clone();
     execute_scripted_commands(cx, settings.rules.incomplete().map(Command::Keep));
 
     if settings.election_timeout != Settings::default().election_timeout {
@@ -51,7 +51,7 @@ pub(crate) fn restore_default_rules_and_timers(cx: &mut Workspace) {
 
 fn restore_default_timers(cx: &mut Workspace) {
     let defaults = Settings::default();
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let to_millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
 
     let mut commands = Vec::new();
@@ -78,8 +78,8 @@ fn restore_default_timers(cx: &mut Workspace) {
 
 fn execute_scripted_commands(cx: &mut Workspace, commands: impl IntoIterator<Item = Command>) {
     for command in commands {
-        cx.session.go_on();
+        cx.run.go_on();
         // Errors are expected: without a running follower, there is no timer to spread.
-        drop(cx.session.execute_scripted_command(command));
+        drop(cx.run.execute_scripted_command(command));
     }
 }

@@ -48,17 +48,17 @@ impl ScenePlan {
     /// Goes to the cluster after `step_count` steps, without animation. If that cluster is unknown
     /// and can't be computed, stays where it is and returns false.
     pub(super) fn go_to_cluster(&mut self, cx: &mut Workspace, step_count: usize) -> bool {
-        let origin = cx.session.current_point();
+        let origin = cx.run.current_point();
 
         let has_arrived = if self.is_scripted(&cx.view.notes.steps) {
             self.play_steps_from_known_point(cx, step_count)
         } else {
             self.point_after(step_count)
-                .is_some_and(|point| cx.session.go_to_point(point))
+                .is_some_and(|point| cx.run.go_to_point(point))
         };
 
         if !has_arrived {
-            cx.session.go_to_point(origin);
+            cx.run.go_to_point(origin);
         }
         has_arrived
     }
@@ -67,23 +67,22 @@ impl ScenePlan {
     fn play_steps_from_known_point(&mut self, cx: &mut Workspace, step_count: usize) -> bool {
         // A point is lost if the timeline has removed its branch.
         let mut known_points = self.points.range(..=step_count).rev();
-        let Some((&known_count, _)) = known_points.find(|(_, point)| cx.session.go_to_point(**point)) else {
+        let Some((&known_count, _)) = known_points.find(|(_, point)| cx.run.go_to_point(**point)) else {
             return false;
         };
 
         for index in known_count..step_count {
             let step = step_of_note(&cx.view.notes.steps[index]);
             let has_begun = self.begin_step(cx, &step).is_ok();
-            let is_played = has_begun
-                && !cx.session.would_goal_time_out()
-                && cx.session.finish_goal(cx.session.goal_deadline());
-            cx.session.forget_goal();
+            let is_played =
+                has_begun && !cx.run.would_goal_time_out() && cx.run.finish_goal(cx.run.goal_deadline());
+            cx.run.forget_goal();
 
             if !is_played {
                 self.abandon_script();
                 return false;
             }
-            self.record_point(index + 1, cx.session.current_point());
+            self.record_point(index + 1, cx.run.current_point());
         }
         true
     }
@@ -92,16 +91,14 @@ impl ScenePlan {
     /// later time stay behind on their branch.
     pub(super) fn begin_step(&self, cx: &mut Workspace, step: &LectureNote) -> Result<(), String> {
         if step.again {
-            let is_at_start = self
-                .point_after(0)
-                .is_some_and(|start| cx.session.go_to_point(start));
+            let is_at_start = self.point_after(0).is_some_and(|start| cx.run.go_to_point(start));
             if !is_at_start {
                 return Err("This run does not have the start of its scene".to_owned());
             }
         }
 
         if step.until.is_some() || step.for_ms.is_some() {
-            cx.session.leave_recorded_commands();
+            cx.run.leave_recorded_commands();
         }
         execute_note_and_set_goal(cx, step).map_err(|error| format!("This note can't be played: {error}"))
     }

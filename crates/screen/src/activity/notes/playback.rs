@@ -132,11 +132,11 @@ impl NotePlayback {
     fn record_shown_note(&mut self, cx: &Workspace) {
         let notes = &cx.view.notes;
         let position = current_position(notes);
-        let point = cx.session.current_point();
+        let point = cx.run.current_point();
         let is_scripted = self.plan.is_scripted(&notes.steps);
         let is_first_call = self.shown_note.is_none();
         if is_first_call && is_scripted && !self.starts_within_run {
-            self.plan.record_point(0, cx.session.first_point());
+            self.plan.record_point(0, cx.run.first_point());
         } else if is_first_call || !is_scripted {
             self.plan.record_point(position.count_done_steps(), point);
         }
@@ -144,9 +144,9 @@ impl NotePlayback {
         self.shown_note = Some(ShownNote {
             position,
             point,
-            was_condition_met: is_condition_met(&pending_step(notes), cx.session.cluster(), &[]),
+            was_condition_met: is_condition_met(&pending_step(notes), cx.run.cluster(), &[]),
         });
-        self.guide.look(cx.session.cluster());
+        self.guide.look(cx.run.cluster());
         self.guide
             .restart_step(&notes.steps, notes.current, point.moment.commands);
     }
@@ -155,13 +155,13 @@ impl NotePlayback {
     /// condition. Must be called after each action of the user.
     pub(crate) fn follow_user_action(&mut self, cx: &mut Workspace) {
         if let Some(playing) = &self.playing_step
-            && (playing.latest_point != cx.session.current_point() || cx.view.pace == Pace::ToNextLine)
+            && (playing.latest_point != cx.run.current_point() || cx.view.pace == Pace::ToNextLine)
         {
             self.stop_playing();
         }
 
         if !self.is_playing() {
-            cx.session.forget_goal();
+            cx.run.forget_goal();
             self.turn_if_user_has_met_condition(cx, false);
         }
     }
@@ -172,8 +172,8 @@ impl NotePlayback {
             return self.turn_if_user_has_met_condition(cx, true);
         };
 
-        playing.latest_point = cx.session.current_point();
-        if is_goal_met || cx.session.cluster().now >= playing.deadline {
+        playing.latest_point = cx.run.current_point();
+        if is_goal_met || cx.run.cluster().now >= playing.deadline {
             self.finish_step(cx, is_goal_met);
         }
     }
@@ -252,7 +252,7 @@ impl NotePlayback {
     /// True if the cluster has moved since the current note appeared.
     pub(crate) fn has_left_note(&self, cx: &Workspace) -> bool {
         self.shown_note
-            .is_some_and(|shown| shown.point != cx.session.current_point())
+            .is_some_and(|shown| shown.point != cx.run.current_point())
     }
 
     /// Plays the current step, or only turns the note if nothing is left to play.
@@ -267,7 +267,7 @@ impl NotePlayback {
 
         // After `PgUp`, the condition can hold at the note's own cluster. The step is played again then.
         if self.has_left_note(cx)
-            && has_user_done_step(&step, &cx.session, shown.point.moment, shown.was_condition_met)
+            && has_user_done_step(&step, &cx.run, shown.point.moment, shown.was_condition_met)
         {
             return self.show_next_text(cx);
         }
@@ -280,12 +280,12 @@ impl NotePlayback {
 
     /// Shows the next text with its cluster, if no step leads to it.
     fn turn_without_step(&mut self, cx: &mut Workspace, shown: ShownNote) {
-        let point = cx.session.current_point();
+        let point = cx.run.current_point();
 
         if self.plan.is_scripted(&cx.view.notes.steps) {
             // If only time has passed, the user's own run can stay.
             if shown.point.has_same_commands_as(point) {
-                cx.session.go_to_point(shown.point);
+                cx.run.go_to_point(shown.point);
             } else {
                 self.return_to_plan(cx, shown.position);
             }
@@ -293,7 +293,7 @@ impl NotePlayback {
             && let Some(next_point) = self.plan.point_after(shown.position.note + 1)
         {
             // The user has been at the next text before, and has turned back.
-            cx.session.go_to_point(next_point);
+            cx.run.go_to_point(next_point);
         } else {
             // The notes only comment on the user's run, so time may keep running.
             cx.view.notes.turn(TimeDirection::Forward);
@@ -312,7 +312,7 @@ impl NotePlayback {
         } else if self
             .plan
             .point_after(0)
-            .is_none_or(|start| start == cx.session.current_point())
+            .is_none_or(|start| start == cx.run.current_point())
         {
             return show_end_of_notes_notice(cx, TimeDirection::Back);
         }
@@ -329,17 +329,17 @@ impl NotePlayback {
     /// them.
     fn return_to_plan(&mut self, cx: &mut Workspace, position: SlidePosition) {
         let was_playing = self.playing_step.take().is_some();
-        cx.session.forget_goal();
+        cx.run.forget_goal();
 
-        let point = cx.session.current_point();
-        let commands = cx.session.commands().to_vec();
+        let point = cx.run.current_point();
+        let commands = cx.run.commands().to_vec();
         let is_on_plan = self.shown_note.is_some_and(|shown| {
             let planned_point = self.plan.point_after(shown.position.count_done_steps());
             was_playing || planned_point.is_some_and(|planned| planned.has_same_commands_as(point))
         });
 
         let has_arrived = self.plan.go_to_cluster(cx, position.count_done_steps());
-        let has_left_commands = !cx.session.commands().starts_with(&commands) && !is_on_plan;
+        let has_left_commands = !cx.run.commands().starts_with(&commands) && !is_on_plan;
         if let Some(shown_note) = self.shown_note
             && has_arrived
             && has_left_commands
@@ -348,7 +348,7 @@ impl NotePlayback {
                 shown_note,
                 guide: self.guide.clone(),
                 point,
-                user_action_count: cx.session.user_action_count(),
+                user_action_count: cx.run.user_action_count(),
             });
 
             let undo_key = cx.toast_state.key_or_command_for("undo");
@@ -372,7 +372,7 @@ impl NotePlayback {
             return;
         };
 
-        let has_arrived = cx.session.go_to_point(run.point);
+        let has_arrived = cx.run.go_to_point(run.point);
         if !has_arrived {
             return cx.show_error("Your run is too long ago. It is no longer stored");
         }
@@ -385,7 +385,7 @@ impl NotePlayback {
 
     /// Begins to play `step`. If its goal is met at once, or can't be met, also finishes it.
     fn play_step(&mut self, cx: &mut Workspace, step: &LectureNote) {
-        let start = cx.session.current_point();
+        let start = cx.run.current_point();
         let known_end = match self.set_goal_of_step(cx, step) {
             Ok(known_end) => known_end,
             Err(error) => return self.give_up_step(cx, start, &error),
@@ -394,20 +394,20 @@ impl NotePlayback {
         self.playing_step = Some(PlayingStep {
             start,
             known_end,
-            deadline: cx.session.goal_deadline(),
-            latest_point: cx.session.current_point(),
+            deadline: cx.run.goal_deadline(),
+            latest_point: cx.run.current_point(),
             pace: SlidePace::new(known_end.map(|end| end.moment.at)),
         });
-        if cx.session.is_at_goal() {
+        if cx.run.is_at_goal() {
             return self.finish_step(cx, true);
         }
-        if cx.session.would_goal_time_out() {
+        if cx.run.would_goal_time_out() {
             return self.finish_step(cx, false);
         }
 
         // A command itself can violate a guarantee. Show the violation, but don't stop for it.
-        cx.view.violation = cx.session.violation();
-        cx.session.go_on();
+        cx.view.violation = cx.run.violation();
+        cx.run.go_on();
 
         if cx.can_time_continue() {
             cx.view.pace = Pace::Running;
@@ -431,25 +431,23 @@ impl NotePlayback {
         if is_scripted
             && let Some(start) = known_start
             && let Some(end) = self.plan.point_after(index + 1)
-            && cx.session.go_to_point(TimelinePoint {
+            && cx.run.go_to_point(TimelinePoint {
                 branch: end.branch,
                 ..start
             })
         {
-            cx.session.go_on();
-            cx.session.aim_at_moment(end.moment);
+            cx.run.go_on();
+            cx.run.aim_at_moment(end.moment);
             return Ok(Some(end));
         }
 
         // Continue the user's run. The guide knows which part of the condition they have met.
         if !is_scripted
             && step.commands.is_empty()
-            && let Some(player) = self
-                .guide
-                .create_player_for_current_step(cx.session.cluster().now)
+            && let Some(player) = self.guide.create_player_for_current_step(cx.run.cluster().now)
         {
-            cx.session.go_on();
-            cx.session.set_goal(player);
+            cx.run.go_on();
+            cx.run.set_goal(player);
             return Ok(None);
         }
 
@@ -460,7 +458,7 @@ impl NotePlayback {
     pub(crate) fn skip_to_end_of_step(&mut self, cx: &mut Workspace) {
         if let Some(playing) = &self.playing_step {
             cx.autosave_before_blocking();
-            let is_goal_met = cx.session.finish_goal(playing.deadline);
+            let is_goal_met = cx.run.finish_goal(playing.deadline);
             self.finish_step(cx, is_goal_met);
         }
     }
@@ -477,21 +475,21 @@ impl NotePlayback {
 
         // A goal only has a time, so a command at the very end of a replay may still be ahead.
         if let Some(end) = playing.known_end {
-            cx.session.go_to_point(end);
+            cx.run.go_to_point(end);
         }
 
         self.plan
-            .record_point(cx.view.notes.current + 1, cx.session.current_point());
+            .record_point(cx.view.notes.current + 1, cx.run.current_point());
         self.show_next_text(cx);
     }
 
     /// Returns to the start of a step that can't be played, and tells the user what to do.
     fn give_up_step(&mut self, cx: &mut Workspace, start: TimelinePoint, problem: &str) {
         self.plan.abandon_script();
-        cx.session.forget_goal();
-        cx.session.go_to_point(start);
+        cx.run.forget_goal();
+        cx.run.go_to_point(start);
         cx.pause();
-        cx.view.violation = cx.session.violation();
+        cx.view.violation = cx.run.violation();
 
         let notes = &cx.view.notes;
         let mut advice = "Do what the note says".to_owned();
@@ -517,7 +515,7 @@ impl NotePlayback {
     /// Shows a note beside the current cluster, and pauses.
     fn show_position(&mut self, cx: &mut Workspace, position: SlidePosition) {
         self.stop_playing();
-        cx.session.forget_goal();
+        cx.run.forget_goal();
         cx.pause();
         cx.view.story_scroll = None;
 
@@ -529,7 +527,7 @@ impl NotePlayback {
         cx.view.violation = if cx.view.notes.ask() {
             None
         } else {
-            cx.session.violation()
+            cx.run.violation()
         };
         self.record_shown_note(cx);
     }
@@ -540,7 +538,7 @@ fn describe_missing_goal(cx: &Workspace) -> String {
     let notes = &cx.view.notes;
     match pending_step(notes).until {
         Some(condition) if !notes.ask() => {
-            let description = format_condition_with_names(&condition, cx.session.story().names());
+            let description = format_condition_with_names(&condition, cx.run.story().names());
             format!("This does not happen by itself: {description}")
         }
         Some(_) | None => "The answer does not come by itself".to_owned(),

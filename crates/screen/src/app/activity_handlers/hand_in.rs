@@ -7,13 +7,13 @@ use crate::workspace::Workspace;
 /// Writes the solution to its file. In the past, the user must ask twice.
 pub(crate) fn hand_in_solution(cx: &mut Workspace, activity: &mut UserActivity) {
     // After an undo, the later part of the run is no longer wanted.
-    let omits_work = cx.session.whole_run().until > cx.session.cluster().now
-        || cx.session.whole_run().commands.len() > cx.session.commands().len();
+    let omits_work = cx.run.whole_run().until > cx.run.cluster().now
+        || cx.run.whole_run().commands.len() > cx.run.commands().len();
     if let UserActivity::Task(task) = activity
         && omits_work
         && !cx.toast_state.is_in_script
     {
-        let point = cx.session.current_point();
+        let point = cx.run.current_point();
         if task.refused_hand_in_at.replace(point) != Some(point) {
             return ask_about_handing_in_past(cx);
         }
@@ -23,7 +23,7 @@ pub(crate) fn hand_in_solution(cx: &mut Workspace, activity: &mut UserActivity) 
 }
 
 fn ask_about_handing_in_past(cx: &mut Workspace) {
-    let now = cx.session.cluster().now;
+    let now = cx.run.cluster().now;
     let problem = format!("This is the past, so the file would lack all that happens after {now} s.");
     let end_key = cx.toast_state.key_or_command_for("end");
     cx.show_lasting_error(format!(

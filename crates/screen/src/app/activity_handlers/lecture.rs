@@ -17,7 +17,7 @@ use crate::store::markdown::compile_exported_lecture;
 use crate::workspace::Workspace;
 
 pub(crate) fn delete_latest_slide(cx: &mut Workspace) {
-    match cx.session.delete_latest_bookmark() {
+    match cx.run.delete_latest_bookmark() {
         Some(text) => cx.show_notice(format!("Deleted: {text}")),
         None => cx.show_error("There is no slide up to this moment"),
     }
@@ -26,7 +26,7 @@ pub(crate) fn delete_latest_slide(cx: &mut Workspace) {
 /// Pauses, and adds a slide with this text at the shown moment.
 pub(crate) fn add_slide(cx: &mut Workspace, activity: &mut UserActivity, text: &str) {
     cx.pause();
-    cx.session
+    cx.run
         .add_slide_bookmark(text, cx.files.task_end_time().is_some());
 
     // Remove the hints for a first cluster, which could be mistaken for the slide.
@@ -38,7 +38,7 @@ pub(crate) fn add_slide(cx: &mut Workspace, activity: &mut UserActivity, text: &
     }
 
     // A recorded lecture has only one part, so all its slides are numbered `1.N`.
-    let number = cx.session.history_position().bookmarks.len();
+    let number = cx.run.history_position().bookmarks.len();
     let colon = cx.toast_state.command_prefix();
     cx.show_notice(format!(
         "Slide 1.{number}: {} · {colon}save NAME.md writes the lecture",
@@ -57,7 +57,7 @@ fn save_lecture(
         return Err(UnsupportedError::CustomMachine.into());
     }
 
-    let exported = match activity.unchanged_markdown_lecture(&cx.session) {
+    let exported = match activity.unchanged_markdown_lecture(&cx.run) {
         Some(markdown) => ExportedLecture {
             text: markdown.text.clone(),
             start_save: None,
@@ -75,7 +75,7 @@ fn convert_run_to_lecture(cx: &mut Workspace, name: &str) -> Result<ExportedLect
 
     let past = cx.capture_run_for_save().and_then(|run| run.past);
     let past = past.ok_or(UnsupportedError::LectureOfPrograms)?;
-    let labels = cx.session.story().labels();
+    let labels = cx.run.story().labels();
     let exported = export_run_as_lecture(&past, labels, name, FirstSlideMoment::Bookmark)?;
 
     // A run that exceeds the limits of a lecture must fail here, and not in front of the class.

@@ -44,7 +44,7 @@ fn starts_at_first_note(past: &Past, notes: &[SceneNote]) -> bool {
 /// Starts to recover the past of the cluster, if its save has one.
 pub(crate) fn begin_recovering_past(cx: &mut Workspace, activity: &mut UserActivity, pose: Pose) {
     cx.recovery = None;
-    let Some(past) = cx.session.world_mut().replace_past(None) else {
+    let Some(past) = cx.run.world_mut().replace_past(None) else {
         return;
     };
 
@@ -62,7 +62,7 @@ pub(crate) fn begin_recovering_past(cx: &mut Workspace, activity: &mut UserActiv
 
     match cx.files.create_cluster_at_start_of_past(&past) {
         Ok(mut initial_world) => {
-            initial_world.set_labels(cx.session.story().labels().cloned());
+            initial_world.set_labels(cx.run.story().labels().cloned());
             cx.recovery = Some(Box::new(SessionHistoryRecovery::new(
                 initial_world.into(),
                 past,
@@ -81,7 +81,7 @@ pub(crate) fn advance_recovery_for_frame(cx: &mut Workspace, activity: &mut User
 /// Blocks until the whole past is recovered. If the user cancels or time runs out, continues
 /// without the past.
 pub(crate) fn block_until_past_recovered(cx: &mut Workspace, activity: &mut UserActivity) {
-    let mut work = cx.session.start_progress_tracker("recovering the past");
+    let mut work = cx.run.start_progress_tracker("recovering the past");
     while cx.recovery.is_some() {
         let is_cancelled = !work.goes_on(VirtualTime::default());
         if is_cancelled && work.has_timed_out() {
@@ -132,13 +132,13 @@ fn advance_recovery(cx: &mut Workspace, activity: &mut UserActivity, time_limit:
         return;
     };
 
-    let is_complete = match recovery.continue_replay(cx.session.start_wall_time_limit(time_limit)) {
+    let is_complete = match recovery.continue_replay(cx.run.start_wall_time_limit(time_limit)) {
         Ok(is_complete) => is_complete,
         Err(reason) => return apply_recovery_result(cx, activity, Err(reason)),
     };
 
     if is_complete {
-        let recovery_result = recovery.replace_stored_session(&mut cx.session);
+        let recovery_result = recovery.replace_stored_session(&mut cx.run);
         apply_recovery_result(cx, activity, recovery_result);
     } else {
         show_recovery_progress(cx, &recovery);
@@ -175,14 +175,14 @@ fn apply_recovery_result(
 
     // Refresh everything that depends on the task or on the past.
     cx.view.permitted = cx.files.permitted_command_kinds();
-    cx.view.violation = cx.session.violation();
+    cx.view.violation = cx.run.violation();
     refresh::refresh_view_and_notes(cx, activity);
     if has_failed {
         cx.view.pace = Pace::Paused;
     }
 
     // The recovery itself must not count as a change that needs an automatic save.
-    if cx.session.user_action_count() == 0 {
+    if cx.run.user_action_count() == 0 {
         let saved_version = cx.autosave.saver.continued_version;
         cx.reset_autosave(saved_version);
     }
@@ -231,7 +231,7 @@ pub(crate) fn repeat_script(cx: &mut Workspace, script: Script) {
 /// such state, warns if another version of the simulator recorded it.
 fn warn_if_replay_differs(cx: &mut Workspace, script: &Script) {
     match script.expected() {
-        Some(expected_state) if expected_state != Fingerprint::of(cx.session.cluster()) => {
+        Some(expected_state) if expected_state != Fingerprint::of(cx.run.cluster()) => {
             cx.show_lasting_error(
                 "This is not the recorded run: here its commands lead to another state".to_owned(),
             );
@@ -252,11 +252,11 @@ pub(crate) fn replay(cx: &mut Workspace, recording: Recording<'_>) -> Result<(),
         until,
         events,
     } = recording;
-    let replay_result = cx.session.replay(commands, until, events);
+    let replay_result = cx.run.replay(commands, until, events);
 
-    cx.session.story_mut().is_at_note = false;
+    cx.run.story_mut().is_at_note = false;
     cx.view.pace = Pace::Paused;
-    cx.view.violation = cx.session.violation();
+    cx.view.violation = cx.run.violation();
     replay_result
 }
 

@@ -26,11 +26,11 @@ pub(crate) fn refresh_view_and_notes(cx: &mut Workspace, activity: &mut UserActi
     cx.refresh_view();
 
     // Once the welcome has ended, it never comes back.
-    if !activity.has_first_steps() || !cx.session.commands().is_empty() {
+    if !activity.has_first_steps() || !cx.run.commands().is_empty() {
         cx.view.welcomes = false;
     }
 
-    activity.observe_cluster(cx.session.cluster());
+    activity.observe_cluster(cx.run.cluster());
 }
 
 /// Updates everything that depends on the cluster, after an action of the user.

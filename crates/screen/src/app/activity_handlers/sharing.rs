@@ -36,7 +36,7 @@ pub(crate) fn export_share_code(
         return;
     }
 
-    let encode_result = match activity.unchanged_markdown_lecture(&cx.session) {
+    let encode_result = match activity.unchanged_markdown_lecture(&cx.run) {
         Some(markdown) => encode_lecture(markdown, cx.view.host),
         None => encode_run_or_state(cx),
     };
@@ -71,7 +71,7 @@ fn encode_run_or_state(cx: &mut Workspace) -> Result<ShareCode, String> {
         Err(message) => message,
     };
 
-    match cx.files.share_state(cx.session.world_mut()) {
+    match cx.files.share_state(cx.run.world_mut()) {
         Ok(text) => Ok(ShareCode {
             text,
             caveat: task_caveat.or(Some(
@@ -85,18 +85,18 @@ fn encode_run_or_state(cx: &mut Workspace) -> Result<ShareCode, String> {
 /// Encodes the whole run as a share code. Falls back to its commands, if they can be replayed.
 fn encode_run_for_sharing(cx: &mut Workspace) -> Result<String, String> {
     let pose = cx.prepare_plain_save();
-    let run_code = cx.files.share_run(cx.session.world_mut(), pose);
+    let run_code = cx.files.share_run(cx.run.world_mut(), pose);
     if let Some(code) = run_code {
         return Ok(code);
     }
 
-    if !cx.session.is_repeatable() {
+    if !cx.run.is_repeatable() {
         return Err(format!(
             "This run is too long for a share code. Save it with {}, and share the file",
             cx.toast_state.key_or_command_for("save")
         ));
     }
-    let code = cx.files.share_commands(cx.session.run_so_far());
+    let code = cx.files.share_commands(cx.run.run_so_far());
     code.map_err(|error| error.describe_with_hint(cx.toast_state.command_prefix()))
 }
 
@@ -148,7 +148,7 @@ fn share_code_in_terminal(cx: &mut Workspace, activity: &UserActivity, code: Sha
 /// Returns the slide at which a shared lecture should open. `None` for its first slide, or if no
 /// Markdown is shared.
 fn slide_to_share(cx: &Workspace, activity: &UserActivity) -> Option<SlideAddress> {
-    activity.unchanged_markdown_lecture(&cx.session)?;
+    activity.unchanged_markdown_lecture(&cx.run)?;
     let address = activity.ongoing_lecture().map(LectureActivity::slide_address);
     address.filter(|address| *address != SlideAddress::FIRST)
 }

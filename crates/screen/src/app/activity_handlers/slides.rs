@@ -33,7 +33,7 @@ pub(crate) fn skip_to_end_of_scene_step(cx: &mut Workspace, activity: &mut UserA
 
 /// True if undo returns to a run of the user that the notes of a scene have left.
 pub(crate) fn can_return_to_left_run(cx: &Workspace, activity: &UserActivity) -> bool {
-    let user_action_count = cx.session.user_action_count();
+    let user_action_count = cx.run.user_action_count();
     matches!(activity, UserActivity::Free(free) if free.playback.has_left_run(user_action_count))
 }
 

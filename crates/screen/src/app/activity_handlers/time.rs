@@ -35,7 +35,7 @@ const TICK_MAX: Duration = Duration::from_millis(100);
 
 /// Returns the time until the next tick is needed, or `None` if only input can change the screen.
 pub(crate) fn time_until_next_tick(cx: &Workspace, activity: &UserActivity) -> Option<Duration> {
-    let next_frame = if cx.session.is_live() {
+    let next_frame = if cx.run.is_live() {
         // A real cluster keeps running while the screen shows its past.
         Some(SLOW_FRAME)
     } else if cx.is_time_running() {
@@ -59,7 +59,7 @@ pub(crate) fn time_until_next_tick(cx: &Workspace, activity: &UserActivity) -> O
 }
 
 fn current_speed(cx: &Workspace) -> Speed {
-    cx.view.speed_now(cx.session.cluster())
+    cx.view.speed_now(cx.run.cluster())
 }
 
 /// Returns the wall time between two frames while time runs. A low speed needs fewer frames.
@@ -68,7 +68,7 @@ fn frame_interval(cx: &Workspace) -> Duration {
         return REDUCED_MOTION_FRAME;
     }
 
-    match speed::rate(current_speed(cx), cx.session.cluster()) {
+    match speed::rate(current_speed(cx), cx.run.cluster()) {
         Some(rate) if cx.view.pace == Pace::Running => {
             rate.wall_for(MIN_VISIBLE_STEP).clamp(FRAME, SLOW_FRAME)
         }
@@ -132,10 +132,10 @@ pub(crate) fn advance_session_with_guide<T>(
     };
 
     // Discard any earlier refusal. It comes from a jump in time, perhaps on another branch.
-    cx.session.take_refusal();
+    cx.run.take_refusal();
 
     let result = run_session(&mut cx.time_runner().with_guide(guide));
-    if let Some(refusal) = cx.session.take_refusal() {
+    if let Some(refusal) = cx.run.take_refusal() {
         cx.show_error(refusal);
     }
     result
@@ -167,12 +167,12 @@ fn pause_if_tick_stopped(cx: &mut Workspace, ticked: Ticked) {
             announce_idle_cluster(cx);
         }
         Ticked::Violation => {
-            let has_resumed = cx.session.resume_after_secondary_violation();
+            let has_resumed = cx.run.resume_after_secondary_violation();
             let keeps_running = has_resumed && cx.view.pace == Pace::Running;
             if !keeps_running {
                 cx.pause();
             }
-            cx.view.violation = cx.session.violation();
+            cx.view.violation = cx.run.violation();
         }
     }
 }
@@ -197,7 +197,7 @@ fn announce_idle_cluster(cx: &mut Workspace) {
 
 /// Returns true if the filter shows the newest line of the story, or another line of the same time.
 fn is_newest_line_visible(cx: &Workspace) -> bool {
-    let story = cx.session.story();
+    let story = cx.run.story();
     let Some(last_visible_line) = story.shown_next(story.len(), TimeDirection::Back) else {
         return false;
     };
@@ -230,25 +230,25 @@ pub(crate) fn run_wait_command(
     wait: &WaitCommand,
     last_leader: Option<NodeId>,
 ) {
-    if cx.session.is_manual() {
+    if cx.run.is_manual() {
         return announce_manual_mode(cx);
     }
 
     activity.stop_playback();
-    let position_before = cx.session.position_and_branch_end();
+    let position_before = cx.run.position_and_branch_end();
 
     let outcome = wait_and_autosave(cx, activity, wait, last_leader);
     cx.pause();
-    cx.view.violation = cx.session.violation();
+    cx.view.violation = cx.run.violation();
 
     let waits_for_condition = matches!(wait, WaitCommand::Until(_));
-    let has_moved = cx.session.position_and_branch_end() != position_before;
+    let has_moved = cx.run.position_and_branch_end() != position_before;
     match outcome {
         WaitOutcome::Met if cx.is_task_over() => announce_end_of_task(cx),
         WaitOutcome::Met if waits_for_condition && !has_moved => cx.show_notice("This is true already"),
         WaitOutcome::Met | WaitOutcome::Violation => travel::announce_new_branch(cx),
         WaitOutcome::Stopped => {
-            let now = cx.session.cluster().now;
+            let now = cx.run.cluster().now;
             cx.show_error(format!(
                 "This takes too long, and has stopped at {now} s. Give the command again to go on"
             ));
@@ -303,12 +303,12 @@ pub(crate) fn toggle_pause(cx: &mut Workspace, activity: &UserActivity) {
 /// Resumes time, or tells the user why it can't run. Also resumes after a violation, so that
 /// the user can see the consequences.
 pub(crate) fn resume_time(cx: &mut Workspace, pace: Pace) {
-    cx.session.go_on();
+    cx.run.go_on();
     cx.view.violation = None;
 
     if cx.can_time_continue() {
         cx.view.pace = pace;
-    } else if cx.session.is_manual() {
+    } else if cx.run.is_manual() {
         announce_manual_mode(cx);
     } else if cx.is_task_over() {
         announce_end_of_task(cx);
@@ -326,25 +326,25 @@ pub(crate) fn resume_time(cx: &mut Workspace, pace: Pace) {
 /// Returns true if no event is left although a server is up. That happens only in a recording,
 /// because a simulated server always has a timer.
 fn is_at_end_of_recording(cx: &Workspace) -> bool {
-    let can_continue = cx.can_time_continue() || cx.session.is_manual();
-    if can_continue || cx.session.violation().is_some() {
+    let can_continue = cx.can_time_continue() || cx.run.is_manual();
+    if can_continue || cx.run.violation().is_some() {
         return false;
     }
-    cx.session.cluster().nodes.iter().any(NodeView::is_up)
+    cx.run.cluster().nodes.iter().any(NodeView::is_up)
 }
 
 /// Jumps to the next line of the Story if it has happened already. Otherwise lets time run
 /// until there is one.
 pub(crate) fn go_to_next_line(cx: &mut Workspace, activity: &mut UserActivity) {
     // If the previous step is still running, finish it at once.
-    if cx.view.pace == Pace::ToNextLine && cx.session.is_searching() {
+    if cx.view.pace == Pace::ToNextLine && cx.run.is_searching() {
         let ticked = advance_session_with_guide(cx, activity, |runner| runner.finish_line());
         handle_tick_result(cx, activity, ticked);
     }
 
     match travel::find_next_visible_story_line(cx) {
         Some(line) => {
-            let has_arrived = cx.session.go_to_line(line);
+            let has_arrived = cx.run.go_to_line(line);
             travel::pause_and_report_jump(cx, has_arrived);
         }
         None => resume_time(cx, Pace::ToNextLine),
@@ -353,7 +353,7 @@ pub(crate) fn go_to_next_line(cx: &mut Workspace, activity: &mut UserActivity) {
 
 /// Sets the next slower or faster speed. At the end of the scale, tells the user.
 pub(crate) fn change_speed(cx: &mut Workspace, direction: TimeDirection) {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let (speed, limit) = match direction {
         TimeDirection::Back => (speed::slower(current_speed(cx), cluster), "slowest"),
         TimeDirection::Forward => (speed::faster(current_speed(cx), cluster), "fastest"),

@@ -29,8 +29,8 @@ pub(crate) fn execute_cluster_command(cx: &mut Workspace, command: Command) -> b
     // A task and the course must be the same for every student, so they never read files.
     let reads_files = cx.view.course.is_none() && cx.files.task_end_time().is_none();
     let result = match command {
-        Command::Restart(node) if reads_files => cx.session.restart_from_files(node),
-        command => cx.session.command(command),
+        Command::Restart(node) if reads_files => cx.run.restart_from_files(node),
+        command => cx.run.command(command),
     };
     let is_accepted = result.is_ok();
     match result {
@@ -42,8 +42,8 @@ pub(crate) fn execute_cluster_command(cx: &mut Workspace, command: Command) -> b
         Err(error) => cx.show_error(cx.server_names().format_error(&error)),
     }
 
-    cx.session.resume_after_secondary_violation();
-    cx.view.violation = cx.session.violation();
+    cx.run.resume_after_secondary_violation();
+    cx.view.violation = cx.run.violation();
     is_accepted
 }
 
@@ -54,13 +54,13 @@ pub(crate) fn check_task_permits_or_show_error(cx: &mut Workspace, commands: &[C
     };
     let verb = cx
         .typed_verb
-        .unwrap_or_else(|| find_verb_for_command(first_command, cx.session.cluster()));
+        .unwrap_or_else(|| find_verb_for_command(first_command, cx.run.cluster()));
     let attempt = AttemptedCommands {
         verb: Some(verb),
         commands,
     };
 
-    let earlier_command_count = cx.session.commands().len();
+    let earlier_command_count = cx.run.commands().len();
     let files = &cx.files;
     if let Err(refusal) = files.check_commands_permitted(attempt, earlier_command_count) {
         cx.show_file_error(&refusal);
@@ -72,7 +72,7 @@ pub(crate) fn check_task_permits_or_show_error(cx: &mut Workspace, commands: &[C
 /// Gives the command of a key such as `c` (crash) to the selected server. `r` (restart) prefers
 /// a stopped server.
 pub(crate) fn apply_server_verb(cx: &mut Workspace, verb: Verb) {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let selected = cx.view.selected(cluster).and_then(|id| cluster.node(id));
     let target = match verb {
         Verb::Restart => {
@@ -101,7 +101,7 @@ pub(crate) fn propose_next_value(cx: &mut Workspace) {
 
 /// Starts or stops the simulated clients.
 pub(crate) fn toggle_workload(cx: &mut Workspace) {
-    let is_running = cx.session.cluster().settings.load.is_some();
+    let is_running = cx.run.cluster().settings.load.is_some();
     let load = if is_running { None } else { Some(Load::default()) };
     execute_cluster_command(cx, Command::Load(load));
 }
@@ -122,7 +122,7 @@ pub(crate) fn propose(cx: &mut Workspace, to: Option<NodeId>, command: &str) -> 
     }
 
     let receiver = to
-        .or(cx.view.proposal_goal(cx.session.cluster()))
+        .or(cx.view.proposal_goal(cx.run.cluster()))
         .or_else(|| cx.current_frame().write_target_without_leader());
     let is_default_receiver = to.is_none();
     let notice = receiver.and_then(|id| format_proposal_notice(cx, command, id, is_default_receiver));
@@ -135,7 +135,7 @@ pub(crate) fn propose(cx: &mut Workspace, to: Option<NodeId>, command: &str) -> 
     if !is_permitted {
         return false;
     }
-    let result = cx.session.command(proposal);
+    let result = cx.run.command(proposal);
     if let Err(error) = result {
         show_proposal_error(cx, &error);
         return false;
@@ -159,7 +159,7 @@ fn format_proposal_notice(
     receiver: NodeId,
     is_default_receiver: bool,
 ) -> Option<ProposalNotice> {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let receiver_name = cx.server_names().of(receiver);
 
     // The user may not know that there is another leader by now.

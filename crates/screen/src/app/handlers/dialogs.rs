@@ -48,14 +48,14 @@ pub(crate) fn confirm_partition(cx: &mut Workspace) {
 /// Filters the Story by the text in the filter prompt, if that prompt is open.
 pub(crate) fn apply_typed_filter(cx: &mut Workspace) {
     if let Some(Overlay::Filter(typed_line)) = &cx.view.overlay {
-        cx.session.story_mut().show_only(Filter::new(typed_line.value()));
+        cx.run.story_mut().show_only(Filter::new(typed_line.value()));
         cx.view.story_scroll = None;
     }
 }
 
 /// Moves a server into the current group of the partition draft.
 pub(crate) fn move_server_into_partition_group(cx: &mut Workspace, id: NodeId) {
-    if cx.session.cluster().node(id).is_none() {
+    if cx.run.cluster().node(id).is_none() {
         return cx.show_missing_server_error(id);
     }
 

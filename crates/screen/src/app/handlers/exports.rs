@@ -21,20 +21,20 @@ const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 
 /// Writes the user's commands up to the shown moment to a script file.
 pub(crate) fn export_script(cx: &mut Workspace, file: &str) {
-    let final_state = Fingerprint::of(cx.session.cluster());
-    let recording = cx.session.run_so_far();
+    let final_state = Fingerprint::of(cx.run.cluster());
+    let recording = cx.run.run_so_far();
     let files = &mut cx.files;
     let write_result = files.write_script(file, recording, Some(final_state));
 
     // If the cluster can't be saved automatically, the script counts as the save of the work.
     if write_result.is_ok() && !cx.files.can_save_last() {
-        cx.autosave.saver.settled_work = Some(cx.session.user_action_count());
+        cx.autosave.saver.settled_work = Some(cx.run.user_action_count());
     }
 
     // Warn a user who is viewing the past, who could otherwise hand in half of a solution.
-    let is_viewing_past = cx.session.history_position().past.is_some();
+    let is_viewing_past = cx.run.history_position().past.is_some();
     let message_prefix = if is_viewing_past {
-        let now = cx.session.cluster().now;
+        let now = cx.run.cluster().now;
         format!(
             "This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is"
         )
@@ -56,7 +56,7 @@ pub(crate) fn export_lamport_diagram(
     file: &str,
     time_range: Option<(VirtualTime, VirtualTime)>,
 ) {
-    let now = cx.session.cluster().now;
+    let now = cx.run.cluster().now;
     let default_from = VirtualTime::from_nanos(now.nanos().saturating_sub(DEFAULT_DIAGRAM_NANOS));
     let (from, to) = time_range.unwrap_or((default_from, now));
     if from == now {
@@ -68,8 +68,8 @@ pub(crate) fn export_lamport_diagram(
     };
 
     let run = RunToReplay {
-        recording: cx.session.run_so_far(),
-        labels: cx.session.story().labels(),
+        recording: cx.run.run_so_far(),
+        labels: cx.run.story().labels(),
         slide: None,
     };
     let write_result = cx.files.write_diagram(file, run, (from, to));
@@ -86,7 +86,7 @@ pub(crate) fn export_animation(
     steps: bool,
     slide: Option<&ShownSlide>,
 ) {
-    let now = cx.session.cluster().now;
+    let now = cx.run.cluster().now;
     if to > now {
         return cx.show_error(RunStretchError::Future(to, now).to_string());
     }
@@ -104,8 +104,8 @@ pub(crate) fn export_animation(
     };
 
     let run = RunToReplay {
-        recording: cx.session.run_so_far(),
-        labels: cx.session.story().labels(),
+        recording: cx.run.run_so_far(),
+        labels: cx.run.story().labels(),
         slide,
     };
     let write_result = cx.files.write_animation(file, run, shot);

@@ -12,7 +12,7 @@ use crate::workspace::Workspace;
 /// Grades the run so far, and shows the result in the task panel.
 pub(crate) fn grade_task(cx: &mut Workspace) {
     let colon = cx.toast_state.command_prefix();
-    match cx.files.grade_run(cx.session.run_so_far(), colon) {
+    match cx.files.grade_run(cx.run.run_so_far(), colon) {
         Ok(progress) => {
             cx.show_notice(progress.summary.clone());
             cx.view.overlay = Some(Overlay::Task(Box::new(progress)));

@@ -29,7 +29,7 @@ fn map_span_bounds(span: Span, change: fn(Duration) -> Duration) -> Span {
 /// Creates the table of links, with the link from the selected server to the first other one
 /// selected. Returns `None` if there are fewer than two servers.
 pub(crate) fn new_link_table(cx: &Workspace) -> Option<Overlay> {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let from = cx.view.selected(cluster)?;
     let to = cluster.nodes.iter().find(|node| node.id != from)?.id;
     Some(Overlay::Links(LinkChoice { from, to }))
@@ -37,7 +37,7 @@ pub(crate) fn new_link_table(cx: &Workspace) -> Option<Overlay> {
 
 /// Moves the selection in the table of links by one cell. It stops at the edges.
 pub(crate) fn move_link_selection(cx: &mut Workspace, direction: Direction) {
-    let nodes = &cx.session.cluster().nodes;
+    let nodes = &cx.run.cluster().nodes;
     let Some(Overlay::Links(link)) = &mut cx.view.overlay else {
         return;
     };
@@ -82,7 +82,7 @@ pub(crate) fn change_selected_link(cx: &mut Workspace, verb: LinkVerb) {
         return cx.show_error(format!("{} has no link to itself", cx.server_names().of(from)));
     }
 
-    let mut settings = cx.session.cluster().link(from, to);
+    let mut settings = cx.run.cluster().link(from, to);
     match verb {
         LinkVerb::Cut | LinkVerb::CutBothWays => {
             let is_one_way = verb == LinkVerb::Cut;
@@ -107,7 +107,7 @@ pub(crate) fn change_selected_link(cx: &mut Workspace, verb: LinkVerb) {
 
 /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
 pub(crate) fn toggle_link(cx: &mut Workspace, from: NodeId, to: NodeId, is_one_way: bool) {
-    match prompt::toggle_link_command(cx.session.cluster(), cx.server_names(), from, to, is_one_way) {
+    match prompt::toggle_link_command(cx.run.cluster(), cx.server_names(), from, to, is_one_way) {
         Ok(command) => {
             commands::execute_cluster_command(cx, command);
         }
@@ -120,7 +120,7 @@ pub(crate) fn move_slider(cx: &mut Workspace, direction: TimeDirection) {
     let Some(Overlay::Sliders(slider)) = cx.view.overlay else {
         return;
     };
-    if let Some(command) = slider.moved(&cx.session.cluster().settings, direction) {
+    if let Some(command) = slider.moved(&cx.run.cluster().settings, direction) {
         commands::execute_cluster_command(cx, command);
     }
 }
@@ -129,7 +129,7 @@ pub(crate) fn move_slider(cx: &mut Workspace, direction: TimeDirection) {
 pub(crate) fn handle_slider_click(cx: &mut Workspace, slider: Slider, clicked_value: Option<u64>) {
     cx.view.overlay = Some(Overlay::Sliders(slider));
 
-    let settings = &cx.session.cluster().settings;
+    let settings = &cx.run.cluster().settings;
     if let Some(value) = clicked_value
         && value != slider.value(settings)
     {

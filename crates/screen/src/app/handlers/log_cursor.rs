@@ -10,7 +10,7 @@ use crate::workspace::Workspace;
 
 /// Returns `None` if the selected server's log has no entries.
 pub(crate) fn last_index_of_selected_server(cx: &Workspace) -> Option<LogIndex> {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let selected = cx.view.selected(cluster)?;
     let log = &cluster.node(selected)?.log;
 
@@ -26,7 +26,7 @@ pub(crate) fn move_log_cursor(cx: &mut Workspace, movement: Reach) {
     };
 
     // The cursor can reach the indices of all logs, not only those of the selected server.
-    let nodes = &cx.session.cluster().nodes;
+    let nodes = &cx.run.cluster().nodes;
     let first_index = nodes.iter().map(|node| node.log.first_index()).min();
     let last_index = nodes.iter().map(|node| node.log.last_index()).max();
     let has_entries = first_index <= last_index;

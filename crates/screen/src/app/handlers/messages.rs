@@ -12,7 +12,7 @@ use crate::workspace::Workspace;
 /// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
 /// can be another event, such as a timer, which only `Deliver` executes.
 pub(crate) fn apply_message_verb(cx: &mut Workspace, verb: MessageVerb) {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
         return;
     };
@@ -37,7 +37,7 @@ pub(crate) fn apply_message_verb(cx: &mut Workspace, verb: MessageVerb) {
 
 /// Limits the list to one server. If it is limited to that server already, removes the limit.
 pub(crate) fn toggle_message_server_filter(cx: &mut Workspace, id: NodeId) {
-    if cx.session.cluster().node(id).is_none() {
+    if cx.run.cluster().node(id).is_none() {
         return cx.show_missing_server_error(id);
     }
 
@@ -59,7 +59,7 @@ pub(crate) fn handle_message_click(cx: &mut Workspace, row: usize) {
         return;
     };
 
-    let was_selected = list.choose(cx.session.cluster(), row);
+    let was_selected = list.choose(cx.run.cluster(), row);
     if was_selected {
         apply_message_verb(cx, MessageVerb::Deliver);
     }
@@ -67,7 +67,7 @@ pub(crate) fn handle_message_click(cx: &mut Workspace, row: usize) {
 
 /// Switches manual mode on or off. Manual mode opens the list of events.
 pub(crate) fn toggle_manual_mode(cx: &mut Workspace) {
-    let was_manual = cx.session.is_manual();
+    let was_manual = cx.run.is_manual();
     let is_accepted = commands::execute_cluster_command(cx, Command::Manual(Switch::from(!was_manual)));
     if !is_accepted {
         return;
@@ -82,7 +82,7 @@ pub(crate) fn toggle_manual_mode(cx: &mut Workspace) {
             "Events happen by themselves again. {toggle_key} returns to manual mode"
         ));
     } else {
-        cx.view.overlay = Some(Overlay::Messages(MessageList::new(cx.session.cluster())));
+        cx.view.overlay = Some(Overlay::Messages(MessageList::new(cx.run.cluster())));
         cx.show_notice(format!(
             "Manual mode: you choose the next event. {toggle_key} ends it"
         ));

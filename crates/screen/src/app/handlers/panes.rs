@@ -10,7 +10,7 @@ use crate::workspace::Workspace;
 
 /// Selects a server, or shows an error if it doesn't exist.
 pub(crate) fn select_server(cx: &mut Workspace, id: NodeId) {
-    if cx.session.cluster().node(id).is_some() {
+    if cx.run.cluster().node(id).is_some() {
         cx.view.selection = Selection::Node(id);
     } else {
         cx.show_missing_server_error(id);
@@ -22,7 +22,7 @@ pub(crate) fn select_server(cx: &mut Workspace, id: NodeId) {
 pub(crate) fn select_adjacent_server(cx: &mut Workspace, direction: TimeDirection) {
     let groups = cx.current_frame().visible_or_drafted_partition_groups();
     let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
-    let selected = cx.view.selected(cx.session.cluster());
+    let selected = cx.view.selected(cx.run.cluster());
     let Some(index) = ids.iter().position(|id| Some(*id) == selected) else {
         return;
     };
@@ -43,7 +43,7 @@ pub(crate) fn follow_leader(cx: &mut Workspace) {
 /// Selects the leader with the highest term. If a leader is selected already, selects the next
 /// one, because stale leaders can exist beside it.
 pub(crate) fn select_next_leader(cx: &mut Workspace) {
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let leaders = cluster.leaders();
     if leaders.is_empty() {
         return cx.show_no_leader_error("There is no leader now. Wait for an election.".to_owned());
@@ -61,8 +61,8 @@ pub(crate) fn handle_escape(cx: &mut Workspace) {
     if cx.view.overlay.is_some() {
         return close_overlay(cx);
     }
-    if cx.session.story().filter().is_some() {
-        return cx.session.story_mut().show_only(None);
+    if cx.run.story().filter().is_some() {
+        return cx.run.story_mut().show_only(None);
     }
     if cx.view.zoom.is_some() {
         cx.view.zoom = None;
@@ -97,7 +97,7 @@ pub(crate) fn cycle_zoom(cx: &mut Workspace) {
 /// explanation returns to the view in which the user asked for it.
 pub(crate) fn close_overlay(cx: &mut Workspace) {
     match cx.view.overlay.take() {
-        Some(Overlay::Filter(_)) => cx.session.story_mut().show_only(None),
+        Some(Overlay::Filter(_)) => cx.run.story_mut().show_only(None),
         Some(Overlay::Because(explanation)) => {
             cx.view.overlay = explanation.asked_in.map(|asked_in| match asked_in {
                 AskedIn::Messages(list) => Overlay::Messages(list),

@@ -12,10 +12,10 @@ use crate::workspace::pending::AppRequest;
 /// Saves the cluster as `last` and returns the path of the save.
 pub(crate) fn save_last(cx: &mut Workspace) -> Result<PathBuf, String> {
     cx.autosave.saver.wait_for_pending_save();
-    cx.session.sync_files();
+    cx.run.sync_files();
 
     let pose = cx.prepare_plain_save();
-    Ok(cx.files.save_last(cx.session.world_mut(), pose)?)
+    Ok(cx.files.save_last(cx.run.world_mut(), pose)?)
 }
 
 /// Asks the host to exit, unless the user must first be warned that work would be lost.

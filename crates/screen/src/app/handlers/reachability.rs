@@ -9,18 +9,18 @@ use crate::workspace::toast::CanThisHappenVerdict;
 
 /// Shows a warning if Raft can't reach the state that was opened.
 pub(crate) fn warn_if_start_is_unreachable(cx: &mut Workspace) {
-    if !cx.session.has_impossible_start() {
+    if !cx.run.has_impossible_start() {
         return;
     }
 
-    if let Some(reason) = possible::objection(cx.session.cluster()) {
+    if let Some(reason) = possible::objection(cx.run.cluster()) {
         show_unreachable_verdict(cx, &cx.server_names().replace_usual_names(&reason));
     }
 }
 
 /// Returns `state` with the labels of the current run, such as its server names.
 pub(crate) fn apply_current_labels(cx: &Workspace, state: State) -> State {
-    let labels = cx.session.story().labels().cloned().unwrap_or_default();
+    let labels = cx.run.story().labels().cloned().unwrap_or_default();
     state.with_labels(labels)
 }
 
@@ -69,7 +69,7 @@ fn format_state_remarks(cx: &Workspace, state: &State) -> String {
     }
 
     // Ask the cluster and not `state`, because an edit keeps the votes of a run.
-    if let Ok(opened_state) = possible::plain_state(cx.session.cluster()) {
+    if let Ok(opened_state) = possible::plain_state(cx.run.cluster()) {
         let labelled_state = apply_current_labels(cx, opened_state);
         remarks.extend(labelled_state.describe_implied_votes());
     }

@@ -30,7 +30,7 @@ pub(crate) fn explain_refused_line_in_scope(
     };
     let permits = |commands: &[Command]| {
         let attempt = AttemptedCommands { verb: None, commands };
-        let used_count = cx.session.commands().len();
+        let used_count = cx.run.commands().len();
         cx.files.check_commands_permitted(attempt, used_count).is_ok()
     };
 

@@ -59,12 +59,12 @@ pub(crate) fn save_cluster_as(cx: &mut Workspace, name: &str, overwrite: Overwri
 fn save_on_current_thread(cx: &mut Workspace, name: &str, overwrite: Overwrite) {
     let pose = cx.prepare_save();
     let files = &mut cx.files;
-    let save_result = files.write_named_save(cx.session.world_mut(), pose, name, overwrite);
+    let save_result = files.write_named_save(cx.run.world_mut(), pose, name, overwrite);
 
     if save_result.is_ok() {
         close_save_dialog(cx);
     }
-    report_save(cx, name, Some(cx.session.user_action_count()), save_result);
+    report_save(cx, name, Some(cx.run.user_action_count()), save_result);
 }
 
 pub(crate) fn close_save_dialog(cx: &mut Workspace) {
@@ -89,7 +89,7 @@ fn start_background_save(cx: &mut Workspace, name: &str, overwrite: Overwrite) -
     let (sender, receiver) = channel();
     cx.background_save = Some(BackgroundSave {
         name: name.to_owned(),
-        work: Some(cx.session.user_action_count()),
+        work: Some(cx.run.user_action_count()),
         result: receiver,
     });
 

@@ -90,16 +90,16 @@ fn find_adjacent_row(
 pub(crate) fn pause_and_report_jump(cx: &mut Workspace, has_arrived: bool) -> bool {
     cx.view.pace = Pace::Paused;
     cx.view.story_scroll = None;
-    cx.view.violation = cx.session.violation();
+    cx.view.violation = cx.run.violation();
 
-    let was_stopped = cx.session.take_stopped();
+    let was_stopped = cx.run.take_stopped();
     if was_stopped {
-        let now = cx.session.cluster().now;
+        let now = cx.run.cluster().now;
         cx.show_notice(format!("Stopped at {now} s"));
         return false;
     }
 
-    let latest_error = cx.session.drain_complaints().pop();
+    let latest_error = cx.run.drain_complaints().pop();
     if let Some(error) = latest_error {
         cx.show_error(error);
     } else if !has_arrived {
@@ -110,13 +110,13 @@ pub(crate) fn pause_and_report_jump(cx: &mut Workspace, has_arrived: bool) -> bo
 
 /// Goes back to the previous line that the filter shows, or else to the beginning of the run.
 pub(crate) fn go_to_previous_line(cx: &mut Workspace) {
-    let Some(current_line) = cx.session.here() else {
+    let Some(current_line) = cx.run.here() else {
         return cx.show_notice("This is the beginning");
     };
 
-    let has_arrived = match cx.session.story().shown_next(current_line, TimeDirection::Back) {
-        Some(line) => cx.session.go_to_line(line),
-        None => cx.session.go_home(),
+    let has_arrived = match cx.run.story().shown_next(current_line, TimeDirection::Back) {
+        Some(line) => cx.run.go_to_line(line),
+        None => cx.run.go_home(),
     };
     pause_and_report_jump(cx, has_arrived);
 }
@@ -136,12 +136,12 @@ pub(crate) fn go_to_adjacent_row(cx: &mut Workspace, direction: TimeDirection) -
 
     let has_arrived = match (target, direction) {
         (StoryCursorTarget::Row(row), _) => {
-            let line = subject::cursor_line_of_row(cx.session.story(), row);
-            cx.session.go_to_row(row, line)
+            let line = subject::cursor_line_of_row(cx.run.story(), row);
+            cx.run.go_to_row(row, line)
         }
-        (StoryCursorTarget::Event(line), _) => cx.session.go_to_line(line),
-        (StoryCursorTarget::Edge, TimeDirection::Back) => cx.session.go_home(),
-        (StoryCursorTarget::Edge, TimeDirection::Forward) => cx.session.go_to_end(),
+        (StoryCursorTarget::Event(line), _) => cx.run.go_to_line(line),
+        (StoryCursorTarget::Edge, TimeDirection::Back) => cx.run.go_home(),
+        (StoryCursorTarget::Edge, TimeDirection::Forward) => cx.run.go_to_end(),
     };
     pause_and_report_jump(cx, has_arrived);
     true
@@ -149,27 +149,27 @@ pub(crate) fn go_to_adjacent_row(cx: &mut Workspace, direction: TimeDirection) -
 
 /// Returns the next line that the filter shows, or `None` if it has not happened yet.
 pub(crate) fn find_next_visible_story_line(cx: &Workspace) -> Option<usize> {
-    let history_position = cx.session.history_position();
+    let history_position = cx.run.history_position();
     let is_at_present = history_position.past.is_none() && history_position.cursor.is_none();
     if is_at_present {
         return None;
     }
 
-    let next_line = cx.session.here().map_or(0, |line| line + 1);
-    cx.session.story().shown_next(next_line, TimeDirection::Forward)
+    let next_line = cx.run.here().map_or(0, |line| line + 1);
+    cx.run.story().shown_next(next_line, TimeDirection::Forward)
 }
 
 /// Goes to the previous or the next mark on the timeline. Without such a mark, goes to the
 /// beginning or the end of the run.
 pub(crate) fn go_to_adjacent_mark(cx: &mut Workspace, direction: TimeDirection) {
-    let is_at_beginning = cx.session.here().is_none();
-    let is_in_past = cx.session.history_position().past.is_some();
+    let is_at_beginning = cx.run.here().is_none();
+    let is_in_past = cx.run.history_position().past.is_some();
 
     let has_arrived = match (find_adjacent_marked_line(cx, direction), direction) {
-        (Some(line), _) => cx.session.go_to_line(line),
+        (Some(line), _) => cx.run.go_to_line(line),
         (None, TimeDirection::Back) if is_at_beginning => return cx.show_notice("This is the beginning"),
-        (None, TimeDirection::Back) => cx.session.go_home(),
-        (None, TimeDirection::Forward) if is_in_past => cx.session.go_to_end(),
+        (None, TimeDirection::Back) => cx.run.go_home(),
+        (None, TimeDirection::Forward) if is_in_past => cx.run.go_to_end(),
         (None, TimeDirection::Forward) => {
             let run_key = cx.toast_state.key_or_command_for("run");
             return cx.show_notice_with_keys(
@@ -183,8 +183,8 @@ pub(crate) fn go_to_adjacent_mark(cx: &mut Workspace, direction: TimeDirection) 
 
 /// Returns the nearest line in this direction that has a mark and that the filter shows.
 fn find_adjacent_marked_line(cx: &Workspace, direction: TimeDirection) -> Option<usize> {
-    let story = cx.session.story();
-    let current_line = cx.session.here();
+    let story = cx.run.story();
+    let current_line = cx.run.here();
     let has_visible_mark = |line: &usize| story[*line].mark.is_some() && story.is_shown(*line);
 
     match direction {
@@ -197,16 +197,16 @@ fn find_adjacent_marked_line(cx: &Workspace, direction: TimeDirection) -> Option
 }
 
 pub(crate) fn go_to_beginning(cx: &mut Workspace) {
-    let has_arrived = cx.session.go_home();
+    let has_arrived = cx.run.go_home();
     pause_and_report_jump(cx, has_arrived);
 }
 
 /// Goes to the end of the known run. For a real cluster, the screen then follows it again.
 pub(crate) fn go_to_end(cx: &mut Workspace) {
-    let has_arrived = cx.session.go_to_end();
+    let has_arrived = cx.run.go_to_end();
     pause_and_report_jump(cx, has_arrived);
 
-    if cx.session.is_live() {
+    if cx.run.is_live() {
         cx.view.pace = Pace::Running;
     }
 }
@@ -217,17 +217,17 @@ pub(crate) fn go_to_time(cx: &mut Workspace, time: VirtualTime) {
         cx.view.overlay = None;
     }
 
-    let has_arrived = cx.session.go_to_time(time);
+    let has_arrived = cx.run.go_to_time(time);
     pause_and_report_jump(cx, has_arrived);
 
-    if has_arrived && cx.session.cluster().now < time {
+    if has_arrived && cx.run.cluster().now < time {
         announce_end_of_run(cx);
     }
 }
 
 /// Shows e.g. `The run ends at 2.500 s`, and how to continue unless the run is a recording.
 fn announce_end_of_run(cx: &mut Workspace) {
-    let now = cx.session.cluster().now;
+    let now = cx.run.cluster().now;
     let notice = format!("The run ends at {now} s");
 
     match cx.view.servers {
@@ -244,7 +244,7 @@ fn announce_end_of_run(cx: &mut Workspace) {
 
 /// Goes back to the moment before the user's last command.
 pub(crate) fn undo_command(cx: &mut Workspace) {
-    match cx.session.undo() {
+    match cx.run.undo() {
         Undone::Nothing => cx.show_notice("There is nothing to undo"),
         Undone::Lost => {
             pause_and_report_jump(cx, false);
@@ -252,7 +252,7 @@ pub(crate) fn undo_command(cx: &mut Workspace) {
         Undone::Back(undone_command) => {
             pause_and_report_jump(cx, true);
 
-            let now = cx.session.cluster().now;
+            let now = cx.run.cluster().now;
             let notice = format!("back to {now} s, before: {undone_command}");
             let redo_key = cx.toast_state.key_or_command_for("redo");
             cx.show_notice_with_keys(format!("{notice} · {redo_key} returns"), notice);
@@ -262,19 +262,19 @@ pub(crate) fn undo_command(cx: &mut Workspace) {
 
 /// Returns to the moment that the last undo has left.
 pub(crate) fn redo_command(cx: &mut Workspace) {
-    let Some(has_arrived) = cx.session.redo() else {
+    let Some(has_arrived) = cx.run.redo() else {
         return cx.show_notice("There is nothing to redo");
     };
 
     let has_succeeded = pause_and_report_jump(cx, has_arrived);
     if has_succeeded {
-        cx.show_notice(format!("back at {} s", cx.session.cluster().now));
+        cx.show_notice(format!("back at {} s", cx.run.cluster().now));
     }
 }
 
 /// Goes to the end of the branch with this name.
 pub(crate) fn switch_to_branch(cx: &mut Workspace, name: &str) {
-    let Some(has_arrived) = cx.session.switch(name) else {
+    let Some(has_arrived) = cx.run.switch(name) else {
         return report_unknown_branch(cx, name);
     };
 
@@ -286,27 +286,27 @@ pub(crate) fn switch_to_branch(cx: &mut Workspace, name: &str) {
 
 /// Shows the branch with this name next to the current one, both at `time`.
 pub(crate) fn compare_with_branch(cx: &mut Workspace, name: &str, time: VirtualTime) {
-    if cx.session.history_position().branches.is_empty() {
+    if cx.run.history_position().branches.is_empty() {
         return cx.show_error("There is only one branch. Go back and do something else to begin another one");
     }
-    if cx.session.history_position().branch.to_string() == name {
+    if cx.run.history_position().branch.to_string() == name {
         return cx.show_error(format!("{name} is the current branch. Name another one"));
     }
 
-    if let Some(comparison) = cx.session.compare(name, time) {
+    if let Some(comparison) = cx.run.compare(name, time) {
         cx.view.pace = Pace::Paused;
         cx.view.overlay = Some(Overlay::Compare(Box::new(comparison)));
         return;
     }
 
     // Tell the user why there is no comparison.
-    let was_stopped = cx.session.take_stopped();
+    let was_stopped = cx.run.take_stopped();
     if was_stopped {
         let colon = cx.toast_state.command_prefix();
         cx.show_notice(format!(
             "The comparison was stopped. {colon}compare starts it again"
         ));
-    } else if cx.session.has_branch(name) {
+    } else if cx.run.has_branch(name) {
         cx.show_error(format!("Branch `{name}` is no longer stored at {time} s"));
     } else {
         report_unknown_branch(cx, name);
@@ -345,24 +345,24 @@ pub(crate) fn switch_to_compared_branch(cx: &mut Workspace) {
     let [_, other_side] = &comparison.sides;
     let branch = other_side.branch;
 
-    let has_arrived = cx.session.switch_at(branch, comparison.at());
+    let has_arrived = cx.run.switch_at(branch, comparison.at());
     let has_succeeded = pause_and_report_jump(cx, has_arrived);
     if has_succeeded {
-        let now = cx.session.cluster().now;
+        let now = cx.run.cluster().now;
         cx.show_notice(format!("Branch {branch}, at {now} s"));
     }
 }
 
 /// Bookmarks the current moment under this name.
 pub(crate) fn add_bookmark(cx: &mut Workspace, name: &str) {
-    let now = cx.session.cluster().now;
-    cx.session.bookmark(name);
+    let now = cx.run.cluster().now;
+    cx.run.bookmark(name);
     let go = cx.toast_state.format_command(&format!("go {name}"));
     cx.show_notice(format!("Bookmark {name} is at {now} s. {go} returns to it"));
 }
 
 pub(crate) fn go_to_bookmark(cx: &mut Workspace, name: &str) {
-    let Some(has_arrived) = cx.session.go_to_bookmark(name) else {
+    let Some(has_arrived) = cx.run.go_to_bookmark(name) else {
         let bookmark = cx.toast_state.format_command("bookmark NAME");
         return cx.show_error(format!(
             "`{name}` is neither a time in seconds nor a bookmark. {bookmark} creates one"
@@ -373,11 +373,11 @@ pub(crate) fn go_to_bookmark(cx: &mut Workspace, name: &str) {
 
 /// Tells the user if the last command has started a branch.
 pub(crate) fn announce_new_branch(cx: &mut Workspace) {
-    let Some(old_branch) = cx.session.take_left() else {
+    let Some(old_branch) = cx.run.take_left() else {
         return;
     };
 
-    let new_branch = cx.session.history_position().branch;
+    let new_branch = cx.run.history_position().branch;
     let branch = cx.toast_state.format_command(&format!("branch {old_branch}"));
     let compare = cx.toast_state.format_command(&format!("compare {old_branch}"));
     cx.show_notice_with_keys(

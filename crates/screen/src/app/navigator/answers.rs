@@ -23,9 +23,9 @@ impl Navigator {
                 self.replaced_answers.push(ReplacedAnswer {
                     question_number,
                     answer: previous_answer,
-                    command_count: cx.session.commands().len(),
+                    command_count: cx.run.commands().len(),
                 });
-                cx.session.count_user_action();
+                cx.run.count_user_action();
                 cx.show_notice(confirmation);
             }
             Err(message) => cx.show_error(message),
@@ -37,7 +37,7 @@ impl Navigator {
         let Some(replaced) = self.replaced_answers.last() else {
             return false;
         };
-        replaced.command_count == cx.session.commands().len()
+        replaced.command_count == cx.run.commands().len()
     }
 
     /// Restores the answer that the user has replaced most recently.
@@ -50,7 +50,7 @@ impl Navigator {
         let undone_answer = current_answer(cx, question_number);
         match cx.files.store_answer(question_number, &replaced.answer) {
             Ok(_) => {
-                cx.session.count_user_action();
+                cx.run.count_user_action();
                 cx.show_notice(format!("Took back: answer {question_number} {undone_answer}"));
             }
             Err(message) => cx.show_error(message),
@@ -72,7 +72,7 @@ impl Navigator {
             .iter()
             .any(|question| !question.answer.is_empty());
         if has_answers {
-            cx.session.count_user_action();
+            cx.run.count_user_action();
             cx.show_notice("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
         }
     }

@@ -20,7 +20,7 @@ impl Navigator {
     pub(crate) fn handle_learn_action(&mut self, cx: &mut Workspace, action: Learn) {
         match action {
             Learn::Drill => {
-                let seed = cx.session.cluster().seed;
+                let seed = cx.run.cluster().seed;
                 let plan = Plan::with_latest_generator(seed).to_drill(&[]);
                 self.open_or_show_error(cx, Opening::quiz_with_default_length(plan));
             }
@@ -49,7 +49,7 @@ impl Navigator {
     ///
     /// A story that has interrupted a lecture returns to that lecture instead.
     fn leave_course_quiz_or_story(&mut self, cx: &mut Workspace) {
-        cx.session.forget_goal();
+        cx.run.forget_goal();
 
         if self.activity.ongoing_lecture().is_some() {
             return excursion::resume_interrupted_lecture(self, cx);
@@ -66,7 +66,7 @@ impl Navigator {
         self.activity = UserActivity::default();
         cx.view.course = None;
         cx.view.notes = Notes::default();
-        cx.view.violation = cx.session.violation();
+        cx.view.violation = cx.run.violation();
 
         if self.is_unchanged_search_result(cx) && cx.view.host == Host::Terminal && !needs_new_cluster {
             let undo_key = cx.toast_state.key_or_command_for("undo");
@@ -91,7 +91,7 @@ impl Navigator {
 /// True if the cluster has learners that the course shows as followers. The level without
 /// majorities does so, because it has not introduced voters yet.
 fn shows_learners_as_followers(cx: &Workspace) -> bool {
-    let nodes = &cx.session.cluster().nodes;
+    let nodes = &cx.run.cluster().nodes;
     let has_learners = nodes
         .iter()
         .any(|node| !node.log.configuration().learners.is_empty());

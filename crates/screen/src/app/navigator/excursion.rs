@@ -32,13 +32,13 @@ impl AnswerOrigin {
         Some(Self {
             screen: navigator.capture_screen(cx, run),
             is_changed: navigator.has_changed_run(cx),
-            user_action_count: cx.session.user_action_count(),
+            user_action_count: cx.run.user_action_count(),
         })
     }
 
     /// True if the user has only watched the answer.
     pub(super) fn is_answer_untouched(&self, cx: &Workspace) -> bool {
-        cx.session.user_action_count() == self.user_action_count
+        cx.run.user_action_count() == self.user_action_count
     }
 
     /// Returns the run from before the question, unless its address reproduces it.
@@ -71,7 +71,7 @@ pub(super) fn is_excursion_untouched(navigator: &Navigator, cx: &Workspace) -> b
         Some(ExcursionOrigin::InterruptedLecture) if navigator.should_undo_return_to_previous_screen(cx) => {
             false
         }
-        Some(_) => cx.session.user_action_count() == 0,
+        Some(_) => cx.run.user_action_count() == 0,
         None => false,
     }
 }

@@ -14,8 +14,8 @@ use crate::workspace::Workspace;
 impl Navigator {
     /// Saves the work before the program exits, and returns the text to print then.
     pub(crate) fn save_and_format_farewell(&self, cx: &mut Workspace) -> Result<String, String> {
-        cx.session.sync_files();
-        let mut lines = cx.session.drain_complaints();
+        cx.run.sync_files();
+        let mut lines = cx.run.drain_complaints();
         let farewell = self.save_before_exit(cx)?;
 
         let search_origin = self.describe_return_to_search_origin(cx);
@@ -75,7 +75,7 @@ impl Navigator {
 
         // The data folder lacks the shown moment if the user has gone back in time.
         let is_work_in_data_folder = continues_in_data_folder(self.is_in_data_folder, &self.activity)
-            && cx.session.is_mirrored_to_data_folder();
+            && cx.run.is_mirrored_to_data_folder();
         match resume_hint {
             Some(hint) if has_work && !is_work_in_data_folder => {
                 format!("Your own actions: {load_command}\n{hint}")

@@ -159,7 +159,7 @@ impl Navigator {
 
     /// True if the screen shows a search result, and the user has changed nothing in it.
     pub(super) fn is_unchanged_search_result(&self, cx: &Workspace) -> bool {
-        self.search_visit.is_some() && cx.session.user_action_count() == 0
+        self.search_visit.is_some() && cx.run.user_action_count() == 0
     }
 
     /// True if the screen shows a search result, and the user has undone all their commands in it.
@@ -171,7 +171,7 @@ impl Navigator {
             && !self.undo_screens.is_empty();
         let is_search_result = self.search_visit.is_some() || may_be_result_at_prompt;
 
-        let (_, shown_moment, _) = cx.session.position_and_branch_end();
+        let (_, shown_moment, _) = cx.run.position_and_branch_end();
         is_search_result && shown_moment.commands <= self.slide_command_count
     }
 }

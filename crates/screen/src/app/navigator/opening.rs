@@ -73,10 +73,9 @@ impl Navigator {
     pub(crate) fn open(&mut self, cx: &mut Workspace, opening: Opening) -> Result<(), String> {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
-            Opening::Quiz(None, count) => Opening::Quiz(
-                Some(Plan::with_latest_generator(cx.session.cluster().seed)),
-                count,
-            ),
+            Opening::Quiz(None, count) => {
+                Opening::Quiz(Some(Plan::with_latest_generator(cx.run.cluster().seed)), count)
+            }
             opening => opening,
         };
         let warning = match &opening {
@@ -263,7 +262,7 @@ impl Navigator {
     pub(crate) fn begin_free_play_or_task(&mut self, cx: &mut Workspace, pose: Option<Pose>) {
         let files = &mut cx.files;
         let is_task =
-            files.task_end_time().is_some() || files.grade_for_task_panel(cx.session.run_so_far()).is_some();
+            files.task_end_time().is_some() || files.grade_for_task_panel(cx.run.run_so_far()).is_some();
         if is_task {
             self.activity = UserActivity::Task(Box::default());
         }

@@ -121,7 +121,7 @@ fn find_typed_logs(activity: &UserActivity) -> Option<&State> {
 
 /// Returns the typed logs if one of them is `?`, and the cluster has not moved since they were opened.
 fn find_logs_with_unknowns<'a>(activity: &'a UserActivity, cx: &Workspace) -> Option<&'a State> {
-    let is_at_start = cx.session.current_point().moment == cx.session.first_point().moment;
+    let is_at_start = cx.run.current_point().moment == cx.run.first_point().moment;
     find_typed_logs(activity).filter(|logs| is_at_start && logs.has_unknown_log())
 }
 
@@ -129,7 +129,7 @@ impl Navigator {
     /// Opens a cluster with the logs that the user has typed.
     pub(crate) fn open_typed_logs(&mut self, cx: &mut Workspace, state: State) {
         match self.open(cx, Opening::Logs(state, None)) {
-            Ok(()) => cx.session.count_user_action(),
+            Ok(()) => cx.run.count_user_action(),
             Err(error) => cx.show_error(error),
         }
     }
@@ -137,7 +137,7 @@ impl Navigator {
     /// Edits the selected server at the cursor in the logs, or shows why that is impossible.
     pub(crate) fn edit_logs(&mut self, cx: &mut Workspace, edit: LogEdit) {
         match self.try_edit_logs(cx, edit) {
-            Ok(()) => cx.session.count_user_action(),
+            Ok(()) => cx.run.count_user_action(),
             Err(error) => cx.show_error(error),
         }
     }
@@ -145,9 +145,9 @@ impl Navigator {
     /// Edits the selected server, and opens a cluster with the result.
     fn try_edit_logs(&mut self, cx: &mut Workspace, edit: LogEdit) -> Result<(), String> {
         let cursor = cx.view.log_cursor().flatten();
-        let selected = cx.view.selected(cx.session.cluster());
+        let selected = cx.view.selected(cx.run.cluster());
         self.activity.check_may_ask_possibility(&cx.view)?;
-        let mut state = possible::plain_state(cx.session.cluster()).map_err(
+        let mut state = possible::plain_state(cx.run.cluster()).map_err(
             |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
         )?;
         let server = state
@@ -189,7 +189,7 @@ impl Navigator {
         server: &EditedServer,
         state: State,
     ) -> Result<(), String> {
-        let current_run = cx.files.capture_run(cx.session.world_mut());
+        let current_run = cx.files.capture_run(cx.run.world_mut());
         let current_run = current_run.ok_or("The logs of your own programs can't be edited")?;
         let mut save = current_run
             .save
@@ -198,10 +198,10 @@ impl Navigator {
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
-        let continues_edits = self.activity.is_editing_logs(&cx.session);
+        let continues_edits = self.activity.is_editing_logs(&cx.run);
         let navigation_kind = continues_edits.then_some(NavigationKind::NextEdit);
         let previous_notes = cx.view.notes.clone();
-        let has_labels = cx.session.story().labels().is_some();
+        let has_labels = cx.run.story().labels().is_some();
         let resolve = |files: &mut ScreenFiles| {
             let labels = has_labels.then(|| state.table_labels());
             let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
@@ -219,7 +219,7 @@ impl Navigator {
     /// Answers whether the selected server can lead next, or whether the entry at the cursor can be
     /// lost or committed.
     pub(crate) fn answer_possibility_at_cursor(&mut self, cx: &mut Workspace, outcome: Outcome) {
-        let cluster = cx.session.cluster();
+        let cluster = cx.run.cluster();
         let Some(node) = cx.view.selected(cluster).and_then(|id| cluster.node(id)) else {
             return;
         };
@@ -307,14 +307,14 @@ impl Navigator {
         question: Question,
     ) -> Result<SearchOutcome, String> {
         self.activity.check_may_ask_possibility(&cx.view)?;
-        let run = cx.files.capture_run(cx.session.world_mut());
+        let run = cx.files.capture_run(cx.run.world_mut());
         let save = run.ok_or("This can't be asked about your own programs")?.save;
 
         let time_limit = match cx.view.host {
-            Host::Page => Some(cx.session.start_wall_time_limit(PAGE_SEARCH_LIMIT)),
+            Host::Page => Some(cx.run.start_wall_time_limit(PAGE_SEARCH_LIMIT)),
             Host::Terminal => None,
         };
-        let mut work = cx.session.start_progress_tracker("searching");
+        let mut work = cx.run.start_progress_tracker("searching");
         let mut may_continue = || {
             let is_still_wanted = work.goes_on(VirtualTime::default());
             is_still_wanted && time_limit.as_ref().is_none_or(|has_time_left| has_time_left())
@@ -344,7 +344,7 @@ impl Navigator {
         question: Question,
         can_branch: bool,
     ) -> Result<(), String> {
-        let Some(save) = answer.to_scene(question, cx.session.story().names()) else {
+        let Some(save) = answer.to_scene(question, cx.run.story().names()) else {
             return Ok(());
         };
 
@@ -354,7 +354,7 @@ impl Navigator {
                 self.answer_origin = AnswerOrigin::capture(self, cx).map(Box::new);
             }
             self.set_lecture_aside();
-            let has_branched = cx.session.add_branch_with_commands(&save.then);
+            let has_branched = cx.run.add_branch_with_commands(&save.then);
             if has_branched {
                 cx.view.overlay = None;
                 cx.view.pace = Pace::Paused;
@@ -369,12 +369,12 @@ impl Navigator {
         // replaced.
         let logs = match find_logs_with_unknowns(&self.activity, cx) {
             Some(typed_logs) => Ok(typed_logs.clone()),
-            None => possible::plain_state(cx.session.cluster()),
+            None => possible::plain_state(cx.run.cluster()),
         };
         let question_opening =
             logs.map(|state| Opening::Logs(reachability::apply_current_labels(cx, state), Some(question)));
 
-        let run = SavedRun::from(save).with_labels(cx.session.story().labels().cloned());
+        let run = SavedRun::from(save).with_labels(cx.run.story().labels().cloned());
         self.open(cx, Opening::Run(Box::new(run)))?;
         if let UserActivity::Free(free_play) = &mut self.activity {
             free_play.is_answer = true;

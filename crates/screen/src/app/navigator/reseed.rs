@@ -20,7 +20,7 @@ impl Navigator {
         } else {
             "the whole algorithm"
         };
-        if cx.session.cluster().settings.rules.is_plain_figure_2() == is_plain {
+        if cx.run.cluster().settings.rules.is_plain_figure_2() == is_plain {
             return cx.show_notice(format!("This run follows {algorithm_name} already"));
         }
 
@@ -56,7 +56,7 @@ impl Navigator {
         seed: u64,
     ) -> Result<(), String> {
         let initial_state = initial_state_of_run(cx)?;
-        let reseeded_state = reseed_initial_cluster(initial_state, cx.session.story().labels(), scene, seed)?;
+        let reseeded_state = reseed_initial_cluster(initial_state, cx.run.story().labels(), scene, seed)?;
 
         // Don't open it as typed logs, because their address has no seed.
         self.open_initial_state(cx, reseeded_state, false)
@@ -69,7 +69,7 @@ impl Navigator {
         initial_state: Save,
         has_typed_logs: bool,
     ) -> Result<(), String> {
-        let labels = cx.session.story().labels().cloned();
+        let labels = cx.run.story().labels().cloned();
 
         let resolve = |files: &mut ScreenFiles| {
             let mut opened =

@@ -42,7 +42,7 @@ impl Navigator {
             || excursion::is_excursion_untouched(self, cx)
             || self.should_undo_return_to_previous_screen(cx)
             || self.can_undo_answer(cx)
-            || !cx.session.commands().is_empty()
+            || !cx.run.commands().is_empty()
     }
 
     /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
@@ -105,7 +105,7 @@ impl Navigator {
             log_cursor: cx.view.log_cursor().flatten(),
             saved_version: cx.autosave.saver.continued_version,
             user_named_save: cx.autosave.user_named_save.clone(),
-            data_folder_sync_target: cx.session.sync_target_after_reopening(),
+            data_folder_sync_target: cx.run.sync_target_after_reopening(),
             is_in_data_folder: self.is_in_data_folder,
             answer_origin: None,
             return_path: None,
@@ -123,8 +123,8 @@ impl Navigator {
         }
 
         // Until the user changes the cluster of a lecture, all its commands are the lecture's.
-        if matches!(self.activity, UserActivity::Lecture(_)) && cx.session.user_action_count() == 0 {
-            let (_, shown_moment, _) = cx.session.position_and_branch_end();
+        if matches!(self.activity, UserActivity::Lecture(_)) && cx.run.user_action_count() == 0 {
+            let (_, shown_moment, _) = cx.run.position_and_branch_end();
             self.slide_command_count = shown_moment.commands;
         }
 
@@ -147,9 +147,7 @@ impl Navigator {
         if has_commands_in_history(cx) {
             is_first_action && previous_screen.has_work
         } else {
-            is_first_action
-                || cx.session.user_action_count() == 0
-                || self.activity.is_editing_logs(&cx.session)
+            is_first_action || cx.run.user_action_count() == 0 || self.activity.is_editing_logs(&cx.run)
         }
     }
 
@@ -182,7 +180,7 @@ impl Navigator {
             return false;
         }
 
-        let (_, _, branch_end) = cx.session.position_and_branch_end();
+        let (_, _, branch_end) = cx.run.position_and_branch_end();
         branch_end.commands == 0
     }
 
@@ -271,8 +269,7 @@ impl Navigator {
 
         // Reconnect the run to its data folder and its saves.
         self.is_in_data_folder = screen.is_in_data_folder;
-        cx.session
-            .set_data_folder_sync_target(screen.data_folder_sync_target);
+        cx.run.set_data_folder_sync_target(screen.data_folder_sync_target);
         let saved_version = if is_edit {
             cx.autosave.saver.continued_version
         } else {
@@ -282,7 +279,7 @@ impl Navigator {
         cx.autosave.note_to_save = screen.note_to_save;
         cx.autosave.user_named_save = screen.user_named_save;
         if screen.has_work {
-            cx.session.count_user_action();
+            cx.run.count_user_action();
         }
 
         self.address = match self.activity.opening_at_current_position() {
@@ -305,7 +302,7 @@ impl Navigator {
 
 /// True if the current branch, or a past that is still being recovered, has a command.
 fn has_commands_in_history(cx: &Workspace) -> bool {
-    let (_, _, branch_end) = cx.session.position_and_branch_end();
+    let (_, _, branch_end) = cx.run.position_and_branch_end();
     if branch_end.commands > 0 {
         return true;
     }

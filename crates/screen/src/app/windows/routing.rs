@@ -54,7 +54,7 @@ pub(crate) fn open_overlay(cx: &mut Workspace, histories: &mut InputHistories, k
         kind,
         DialogKind::Partition | DialogKind::Groups | DialogKind::Link { .. } | DialogKind::Links
     );
-    if needs_links && cx.session.cluster().nodes.len() < 2 {
+    if needs_links && cx.run.cluster().nodes.len() < 2 {
         return cx.show_error("There is only one server, so there is no link.");
     }
 
@@ -64,7 +64,7 @@ pub(crate) fn open_overlay(cx: &mut Workspace, histories: &mut InputHistories, k
         DialogKind::Palette(text) => Some(Overlay::Palette(palette::open_with_text(text, &scope))),
         DialogKind::Propose => Some(Overlay::Propose(Input::default())),
         DialogKind::Filter => {
-            let text = cx.session.story().filter().map_or("", Filter::text);
+            let text = cx.run.story().filter().map_or("", Filter::text);
             Some(Overlay::Filter(text.into()))
         }
         DialogKind::Partition => selected
@@ -139,7 +139,7 @@ fn route_overlay_input(
     help_page_count: usize,
 ) -> Option<FollowUp> {
     let history = histories.entry(cx.view.mode()).or_default();
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     let overlay = cx.view.overlay.as_mut()?;
 
     match (&input, overlay.input()) {

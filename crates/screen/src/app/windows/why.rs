@@ -15,7 +15,7 @@ use crate::workspace::Workspace;
 
 /// Returns the number of story lines that have happened up to the shown moment.
 fn passed_line_count(cx: &Workspace) -> usize {
-    cx.session.history_position().passed(cx.session.story().len())
+    cx.run.history_position().passed(cx.run.story().len())
 }
 
 /// Explains the row with the cursor, or the last row that was not routine, or else the event at
@@ -30,7 +30,7 @@ pub(crate) fn explain_current_moment(cx: &mut Workspace) {
 
     // If the filter hides that line, use the last visible one before it.
     let colon = cx.toast_state.command_prefix();
-    match cx.session.story().shown_next(line + 1, TimeDirection::Back) {
+    match cx.run.story().shown_next(line + 1, TimeDirection::Back) {
         Some(visible_line) => show_explanation(cx, visible_line, None),
         None => cx.show_notice_with_keys(
             format!("The filter shows no events yet. {colon}filter off shows all"),
@@ -42,9 +42,9 @@ pub(crate) fn explain_current_moment(cx: &mut Workspace) {
 /// Opens the chain of causes for a row of the Story, with its deciding step selected.
 pub(crate) fn explain_story_row(cx: &mut Workspace, row: usize) {
     // The chain must describe the current moment, not the preview of an earlier step.
-    cx.session.end_moment_preview();
+    cx.run.end_moment_preview();
     let explanation = RowExplanation::for_row_with_replays(
-        &cx.session,
+        &cx.run,
         row,
         passed_line_count(cx),
         &cx.current_frame().outlook(),
@@ -57,10 +57,10 @@ pub(crate) fn explain_story_row(cx: &mut Workspace, row: usize) {
 /// selected. Otherwise this opens the chain of a row that the line decides, or explains the
 /// line alone.
 pub(crate) fn explain_story_line(cx: &mut Workspace, line: usize) {
-    if line >= cx.session.story().len() {
+    if line >= cx.run.story().len() {
         return;
     }
-    cx.session.end_moment_preview();
+    cx.run.end_moment_preview();
 
     let chain = match cx.view.chain_of_causes() {
         Some(open_chain) if open_chain.step_index_of_line(line).is_some() => Some(open_chain.clone()),
@@ -87,14 +87,14 @@ pub(super) fn explain_adjacent_step(cx: &mut Workspace, direction: TimeDirection
         TimeDirection::Back => line,
         TimeDirection::Forward => line + 1,
     };
-    if let Some(adjacent_line) = cx.session.story().shown_next(search_start, direction) {
+    if let Some(adjacent_line) = cx.run.story().shown_next(search_start, direction) {
         show_explanation(cx, adjacent_line, None);
     }
 }
 
 /// Explains the previous or the next outcome that a user would ask about.
 pub(crate) fn explain_adjacent_outcome(cx: &mut Workspace, direction: TimeDirection) {
-    let story = cx.session.story();
+    let story = cx.run.story();
     let current_row = match cx.view.chain_of_causes() {
         Some(chain) => Some(chain.row),
         None => cx
@@ -117,14 +117,14 @@ pub(crate) fn explain_adjacent_outcome(cx: &mut Workspace, direction: TimeDirect
 
 /// Returns the story line that "Why?" refers to, or `None` before the first line.
 fn find_line_to_explain(cx: &Workspace) -> Option<usize> {
-    let current_line = cx.session.here()?;
+    let current_line = cx.run.here()?;
     if !cx.is_time_running() {
         return Some(current_line);
     }
 
     // While time runs, the user can't choose a line. Assume the last important event, such as
     // an election, unless the user has given a command since.
-    let lines = &cx.session.story()[..=current_line];
+    let lines = &cx.run.story()[..=current_line];
     let last_command_or_important = lines.iter().rposition(|line| line.weight >= Weight::Act);
     match last_command_or_important {
         Some(index) if lines[index].weight == Weight::Turn => Some(index),
@@ -134,7 +134,7 @@ fn find_line_to_explain(cx: &Workspace) -> Option<usize> {
 
 /// Explains a story line, alone or as a step of `chain`, and previews its moment in the picture.
 pub(super) fn show_explanation(cx: &mut Workspace, line: usize, chain: Option<RowExplanation>) {
-    let position = cx.session.position_and_branch_end();
+    let position = cx.run.position_and_branch_end();
     cx.view.overlay = Some(Overlay::Why(WhyWindow {
         line,
         chain,
@@ -143,7 +143,7 @@ pub(super) fn show_explanation(cx: &mut Workspace, line: usize, chain: Option<Ro
 
     // The prompt has no picture.
     if !cx.toast_state.is_at_prompt {
-        let session = &mut cx.session;
+        let session = &mut cx.run;
         let is_moment_stored = session.begin_moment_preview(line, request::SHOWN_REQUEST_COUNT);
         if !is_moment_stored {
             cx.show_error("This moment is no longer stored, so the picture stays as it is");
@@ -155,25 +155,25 @@ pub(super) fn show_explanation(cx: &mut Workspace, line: usize, chain: Option<Ro
 /// Returns a chain of causes that has `line` as a step, from a row that the line begins or decides.
 fn find_chain_with_line(cx: &Workspace, line: usize) -> Option<RowExplanation> {
     // A filtered Story lists single lines instead of rows.
-    let story = cx.session.story();
+    let story = cx.run.story();
     if story.filter().is_some() {
         return None;
     }
 
     // The line can be later than the shown moment, but the chain must include it.
     let passed_lines = passed_line_count(cx).max(line + 1);
-    let outlook = story.outlook(cx.session.cluster());
+    let outlook = story.outlook(cx.run.cluster());
     subject::find_rows_begun_or_decided_by(story, line)
         .into_iter()
-        .map(|row| RowExplanation::for_row_with_replays(&cx.session, row, passed_lines, &outlook))
+        .map(|row| RowExplanation::for_row_with_replays(&cx.run, row, passed_lines, &outlook))
         .find(|chain| chain.step_index_of_line(line).is_some())
 }
 
 /// Explains something in the picture, such as a server, an entry or a message. `asked_in` is
 /// the view to return to.
 pub(crate) fn explain_subject(cx: &mut Workspace, subject: Explainable, asked_in: Option<AskedIn>) {
-    let cluster = cx.session.cluster();
-    let story = cx.session.story();
+    let cluster = cx.run.cluster();
+    let story = cx.run.story();
     let shows_commits = cx.view.shown().commits;
 
     match explanation::explain_cause_of_subject(subject, cluster, story, passed_line_count(cx), shows_commits)
@@ -197,15 +197,15 @@ pub(super) fn go_to_explained_step(cx: &mut Workspace) {
     };
 
     cx.view.overlay = None;
-    if cx.session.history_position().cursor != Some(line) {
-        let has_arrived = cx.session.go_to_line(line);
+    if cx.run.history_position().cursor != Some(line) {
+        let has_arrived = cx.run.go_to_line(line);
         travel::pause_and_report_jump(cx, has_arrived);
     }
 }
 
 /// Goes to the moment that the picture shows, if that is the step of an explanation.
 pub(crate) fn stay_at_explained_step(cx: &mut Workspace) {
-    if cx.session.moment_preview().is_some() {
+    if cx.run.moment_preview().is_some() {
         go_to_explained_step(cx);
     }
 }
@@ -220,7 +220,7 @@ pub(crate) fn explain_selection(cx: &mut Workspace) {
         return;
     };
 
-    let cluster = cx.session.cluster();
+    let cluster = cx.run.cluster();
     list.settle(cluster);
     let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
         return cx.show_notice("There is nothing to select");
@@ -233,7 +233,7 @@ pub(crate) fn explain_selection(cx: &mut Workspace) {
 
 /// Explains the selected server's entry at the cursor, or the server itself for `None`.
 fn explain_at_log_cursor(cx: &mut Workspace, cursor: Option<LogIndex>) {
-    let Some(node) = cx.view.selected(cx.session.cluster()) else {
+    let Some(node) = cx.view.selected(cx.run.cluster()) else {
         return;
     };
 

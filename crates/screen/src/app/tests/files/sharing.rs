@@ -34,7 +34,7 @@ fn replaying_a_recording_reproduces_the_run_exactly() {
     let mut theirs = Keyboard::with_leader(5, 3);
     theirs.press("n c ↓ ↓ ↓ n p Enter ↓ ↓ h r ↓ n ↓ ↓");
     theirs.press("Space").wait(500).press("Space");
-    let commands = theirs.app.workspace.session.commands().to_vec();
+    let commands = theirs.app.workspace.run.commands().to_vec();
     assert!(commands.len() >= 5, "{commands:?}");
     let until = theirs.app.cluster().now;
     let mut mine = Keyboard::new(5, 3);
@@ -46,7 +46,7 @@ fn replaying_a_recording_reproduces_the_run_exactly() {
     assert_eq!(mine.app.replay(recording), Ok(()));
     assert_eq!(mine.app.cluster().trace_hash, theirs.app.cluster().trace_hash);
     assert_eq!(mine.app.cluster().now, until);
-    assert_eq!(mine.app.workspace.session.commands(), commands);
+    assert_eq!(mine.app.workspace.run.commands(), commands);
     assert_eq!(mine.app.frame_input().story, theirs.app.frame_input().story);
     assert_eq!(mine.app.frame_input().view.pace, Pace::Paused);
     mine.press("u");

@@ -194,7 +194,7 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
             let Some(annotations) = input.decision_annotations() else {
                 continue;
             };
-            let line = app.workspace.session.here().unwrap();
+            let line = app.workspace.run.here().unwrap();
             assert!(
                 annotations.sentences.iter().any(|text| width(text) <= 77),
                 "{annotations:?}"

@@ -257,7 +257,7 @@ fn assert_claims_hold_in_every_order(scene: &str) {
         watch_next_step(&mut keyboard);
         hashes.push(assert_text_is_shown_and_true(&keyboard, scene, text));
     }
-    let branch_count = keyboard.app.workspace.session.history_position().branches.len();
+    let branch_count = keyboard.app.workspace.run.history_position().branches.len();
 
     // Backwards. `PgUp` passes over the answers of earlier notes.
     let texts_and_hashes = || texts.iter().zip(hashes.iter().copied());
@@ -284,7 +284,7 @@ fn assert_claims_hold_in_every_order(scene: &str) {
         );
     }
     assert_eq!(
-        keyboard.app.workspace.session.history_position().branches.len(),
+        keyboard.app.workspace.run.history_position().branches.len(),
         branch_count,
         "{scene}"
     );

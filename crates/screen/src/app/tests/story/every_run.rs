@@ -425,7 +425,7 @@ fn play_and_judge(seed: u64, court: &mut Court) {
             bars: keyboard
                 .app
                 .workspace
-                .session
+                .run
                 .clients()
                 .lanes
                 .iter()

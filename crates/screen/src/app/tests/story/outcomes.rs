@@ -35,7 +35,7 @@ fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
         let nodes = keyboard.app.cluster().nodes.len() as u64;
         keyboard.run_command(&actions::action(&mut random, nodes, turn));
     }
-    keyboard.app.workspace.session.commands().to_vec()
+    keyboard.app.workspace.run.commands().to_vec()
 }
 
 /// Everything that the screen shows of a row.

@@ -76,13 +76,13 @@ fn running_from_the_past_replays_the_run_and_continues_past_its_end() {
         current_line_index(&keyboard).map_or(0, |line| full_story[line].at.nanos()),
         0
     );
-    assert!(keyboard.app.workspace.session.commands().is_empty());
+    assert!(keyboard.app.workspace.run.commands().is_empty());
     keyboard.press("Space").wait(200);
     assert!(keyboard.app.frame_input().history_position.past.is_some());
     keyboard.type_command("speed 10");
     keyboard.wait(3_000).press("Space");
     assert!(keyboard.app.cluster().now > end);
-    assert_eq!(keyboard.app.workspace.session.commands().len(), 2);
+    assert_eq!(keyboard.app.workspace.run.commands().len(), 2);
     assert_eq!(story_lines(&keyboard)[..full_story.len()], full_story);
 }
 
@@ -172,7 +172,7 @@ fn running_after_undo_continues_without_the_command() {
         keyboard.toast()
     );
     keyboard.wait(3_000).press("Space");
-    assert!(keyboard.app.workspace.session.commands().is_empty());
+    assert!(keyboard.app.workspace.run.commands().is_empty());
     assert!(
         keyboard
             .app

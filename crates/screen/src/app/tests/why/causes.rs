@@ -45,7 +45,7 @@ impl Run {
         Self {
             nodes,
             seed,
-            commands: app.workspace.session.commands().to_vec(),
+            commands: app.workspace.run.commands().to_vec(),
             end: app.cluster().now,
         }
     }

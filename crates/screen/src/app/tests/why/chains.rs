@@ -74,7 +74,7 @@ fn enter_on_a_step_jumps_to_its_moment() {
     insta::assert_snapshot!("chain_80x24", render_screen(&mut keyboard, 80, 24));
     insta::assert_snapshot!("chain_120x36", render_screen(&mut keyboard, 120, 36));
 
-    let crashed_at = keyboard.app.workspace.session.commands()[0].at;
+    let crashed_at = keyboard.app.workspace.run.commands()[0].at;
     keyboard.press("↑ ↑ ↑ Enter");
     assert!(keyboard.app.frame_input().view.overlay.is_none());
     assert_eq!(keyboard.app.cluster().now, crashed_at);
@@ -225,7 +225,7 @@ fn next_and_previous_move_by_events() {
         ("next", newest - 1),
     ] {
         keyboard.run_command(words);
-        assert_eq!(keyboard.app.workspace.session.here(), Some(line));
+        assert_eq!(keyboard.app.workspace.run.here(), Some(line));
     }
 }
 
@@ -234,7 +234,7 @@ fn the_arrows_step_through_each_event_of_typed_logs() {
     let mut keyboard = play_commands(&["logs 1,1;1;1", "elect 1", "wait 200ms"]);
     let newest = keyboard.app.frame_input().story.len() - 1;
     keyboard.press("↑ ↑");
-    assert_eq!(keyboard.app.workspace.session.here(), Some(newest - 2));
+    assert_eq!(keyboard.app.workspace.run.here(), Some(newest - 2));
 }
 
 #[test]

@@ -90,13 +90,13 @@ impl Case {
         let wait = |keyboard: &mut Keyboard, millis| keyboard.run_command(&format!("wait {millis}ms"));
         wait(keyboard, 600);
 
-        let cluster = keyboard.app.workspace.session.cluster();
+        let cluster = keyboard.app.workspace.run.cluster();
         let leader = cluster.current_leader()?.id;
         let servers: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
         let start = keyboard
             .app
             .workspace
-            .session
+            .run
             .world_mut()
             .as_simulated()
             .unwrap()
@@ -110,7 +110,7 @@ impl Case {
             .collect();
         let mut times = Vec::new();
         for fault in &faults {
-            times.push(keyboard.app.workspace.session.cluster().now);
+            times.push(keyboard.app.workspace.run.cluster().now);
             keyboard.app.update(Action::Do(fault.clone()));
             wait(keyboard, 1);
         }

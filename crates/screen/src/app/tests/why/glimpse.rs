@@ -21,7 +21,7 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
                 visitor
                     .app
                     .workspace
-                    .session
+                    .run
                     .go_to_line(keyboard.app.workspace.view.explained().unwrap())
             );
             let input = keyboard.app.frame_input();
@@ -32,7 +32,7 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
             );
             assert_eq!(
                 input.view.requests,
-                visitor.app.workspace.session.latest_client_requests(2)
+                visitor.app.workspace.run.latest_client_requests(2)
             );
 
             for (width, height) in [(80, 24), (120, 36)] {
@@ -77,7 +77,7 @@ fn opening_an_explanation_changes_neither_the_run_nor_the_screen_afterwards() {
             (
                 back,
                 render_screen(&mut keyboard, 120, 36),
-                keyboard.app.workspace.session.position_and_branch_end(),
+                keyboard.app.workspace.run.position_and_branch_end(),
             )
         });
         assert_eq!(asked, silent, "{lines}");

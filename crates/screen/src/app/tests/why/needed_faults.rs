@@ -42,7 +42,7 @@ impl Run {
         let start = keyboard
             .app
             .workspace
-            .session
+            .run
             .world_mut()
             .as_simulated()
             .unwrap()
@@ -54,7 +54,7 @@ impl Run {
         let run = Self {
             name: script.to_owned(),
             start,
-            commands: keyboard.app.workspace.session.commands().to_vec(),
+            commands: keyboard.app.workspace.run.commands().to_vec(),
         };
         (run, keyboard)
     }
@@ -218,7 +218,7 @@ fn play_scene(name: &str) -> Run {
     Run {
         name: name.to_owned(),
         start: save.image,
-        commands: keyboard.app.workspace.session.commands().to_vec(),
+        commands: keyboard.app.workspace.run.commands().to_vec(),
     }
 }
 

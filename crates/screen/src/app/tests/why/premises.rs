@@ -223,7 +223,7 @@ fn a_tie_names_the_two_servers_with_equal_timeouts() {
 #[ignore = "slow; ./check runs it"]
 fn a_command_from_long_ago_is_not_replayed() {
     let keyboard = play(5, "crash 1; wait 1s; crash leader; wait 1s");
-    let session = &keyboard.app.workspace.session;
+    let session = &keyboard.app.workspace.run;
     let count_omissible = |session: &RewindableCluster| {
         let replayer = session.prepare_replays(session.story().len() - 1).unwrap();
         replayer.omissible_lines().count()
@@ -231,5 +231,5 @@ fn a_command_from_long_ago_is_not_replayed() {
     assert_eq!(count_omissible(session), 2);
 
     let keyboard = play(5, "crash 1; wait 100s; crash leader; wait 1s");
-    assert_eq!(count_omissible(&keyboard.app.workspace.session), 1);
+    assert_eq!(count_omissible(&keyboard.app.workspace.run), 1);
 }

@@ -127,11 +127,11 @@ impl PlayedRun {
 
         let mut command_lines = Vec::new();
         let mut execute = |keyboard: &mut Keyboard, command: Command| {
-            let session = &keyboard.app.workspace.session;
+            let session = &keyboard.app.workspace.run;
             let passed_lines = session.history_position().passed(session.story().len());
             command_lines.truncate(session.commands().len());
             keyboard.app.update(Action::Do(command));
-            command_lines.resize(keyboard.app.workspace.session.commands().len(), passed_lines);
+            command_lines.resize(keyboard.app.workspace.run.commands().len(), passed_lines);
         };
         for step in 0..RANDOM_COMMANDS {
             let mut command = random_command(&mut random, keyboard.app.cluster());
@@ -151,10 +151,10 @@ impl PlayedRun {
         keyboard.run_command("wait 600ms");
 
         run.name = format!("seed {seed}");
-        run.commands = keyboard.app.workspace.session.commands().to_vec();
+        run.commands = keyboard.app.workspace.run.commands().to_vec();
         assert_eq!(command_lines.len(), run.commands.len());
         Self {
-            story: keyboard.app.workspace.session.story().clone(),
+            story: keyboard.app.workspace.run.story().clone(),
             keyboard,
             run,
             command_lines,
