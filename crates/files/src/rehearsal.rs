@@ -2,7 +2,8 @@
 //! concrete commands and their moments.
 //!
 //! Runs are deterministic, so the resulting list of timed commands produces the same run on every
-//! screen.
+//! screen. All mistakes of a file are known before anything is shown. The prompt has its own runner,
+//! because its user sees the result of each line before typing the next.
 
 mod change_level;
 mod effect;

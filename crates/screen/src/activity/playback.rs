@@ -1,6 +1,9 @@
 //! Plays a lecture or the course: `PgDn` goes through all notes of all scenes, and plays what each
 //! note is about. Here, a *scene* is any [`LecturePart`], and a *note* is any of its slides.
 //!
+//! A lecture discards the user's detours. A scene that is opened alone keeps them, and accepts a step that the
+//! user has done by hand, so it has its own player in [`notes`](super::notes).
+//!
 //! # Invariants
 //!
 //! - Each [`SlidePosition`] has one planned cluster: the latest start of its scene, followed by the

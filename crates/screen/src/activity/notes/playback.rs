@@ -2,6 +2,9 @@
 //!
 //! A note describes the cluster before its step. Its answer, and the next note, describe the cluster
 //! after that step. So `PgDn` plays the step before it turns the note, unless the user has done it.
+//!
+//! A scene keeps the user's own run, to which undo returns, whereas [a lecture](crate::activity::playback)
+//! discards every detour at the next `PgDn`.
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::language::format_condition_with_names;
