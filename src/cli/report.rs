@@ -1,7 +1,7 @@
 //! The JSON output of a run.
 
 use raft_consensus::types::{NodeId, Payload, VirtualTime};
-use raft_server::machine::{Inspect, readable};
+use raft_server::machine::readable;
 use raft_simulator::check::Violation;
 use raft_simulator::playground::{
     ClusterView, Condition, MachineVtable, NodeView, Requests, RoleView, ServerNames, Simulation, WrongStep,

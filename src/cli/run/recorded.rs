@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use raft_play_files::recording;
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_simulator::explain::UnobservedLeader;
-use raft_simulator::playground::{Rewind as _, StepTime as _, Weight};
+use raft_simulator::playground::{StepTime as _, Weight};
 
 use super::story::StoryPrinter;
 use super::{print_story_line, terminal_columns};

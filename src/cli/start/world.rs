@@ -7,7 +7,6 @@ use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::{Overwrite, Past, Save, SaveFolders, SavedRun};
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{
     HostKind, MachineVtable, Narrator, ProgramSource, ServerNames, Settings, Simulation, TimedCommand,
     WorldOptions, stored_nodes_of,

@@ -18,7 +18,6 @@ use crate::included;
 use crate::language::WaitCommand;
 pub use crate::language::parse_whole_rule;
 use crate::lesson::{Condition, SceneNote};
-use crate::player::PlayableCluster as _;
 use crate::rehearsal::Rehearsal;
 use crate::save::past::{Begun, PastBranch, Position};
 use crate::save::{self, Past, Save, SavedRun};

@@ -12,7 +12,6 @@ use crate::state::frame::FrameInput;
 use crate::state::opening::Opening;
 use crate::state::view::ThemeName;
 use crate::store::files::ScreenFiles;
-use crate::store::host::Store;
 use crate::store::open::lecture::PreparedLecture;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use raft_consensus::types::NodeId;
-use raft_server::machine::Inspect;
 use raft_simulator::playground::{
     AppliedStateChange, ClusterView, NodeView, Simulation, StateComparisonSide, StateMachineFinding,
 };

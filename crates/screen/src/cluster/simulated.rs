@@ -1,4 +1,4 @@
-//! A simulated cluster with its story. The user interface works on this type.
+//! A simulated cluster with its story.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -8,7 +8,6 @@ use raft_play_files::language::DiskOverrides;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::player::CommandSchedule;
 use raft_play_files::save::Past;
-use raft_server::machine::Inspect;
 use raft_simulator::check::Property;
 use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
@@ -619,6 +618,7 @@ impl NarratedWorld {
 mod tests {
     use raft_consensus::types::NodeId;
     use raft_server::machine::KeyValue;
+    use raft_simulator::playground::World;
 
     use super::*;
 

@@ -404,7 +404,9 @@ fn ansi_colour_code(colour: Color, layer: u8) -> Option<String> {
 mod tests {
     use raft_consensus::types::NodeId;
     use raft_server::machine::KeyValue;
-    use raft_simulator::playground::{Command, HostKind, Settings, TimedCommand, World, WorldOptions};
+    use raft_simulator::playground::{
+        Command, HostKind, Settings, Simulation, TimedCommand, World, WorldOptions,
+    };
 
     use super::*;
     use crate::cluster::simulated::NarratedWorld;

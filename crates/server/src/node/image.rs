@@ -52,6 +52,7 @@ pub fn export_node<M: StateMachine, D: Disk>(node: &Node<M, Wal<D>>) -> Option<N
 }
 
 /// Continues a node from a saved state. `disk` must be from the same save. Nothing is recovered or written.
+/// `empty_machine` must not have applied anything: the snapshot and the log are applied to it.
 ///
 /// # Errors
 ///

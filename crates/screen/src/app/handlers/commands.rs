@@ -61,8 +61,7 @@ pub(crate) fn check_task_permits_or_show_error(cx: &mut Workspace, commands: &[C
     };
 
     let earlier_command_count = cx.run.commands().len();
-    let files = &cx.files;
-    if let Err(refusal) = files.check_commands_permitted(attempt, earlier_command_count) {
+    if let Err(refusal) = cx.files.check_commands_permitted(attempt, earlier_command_count) {
         cx.show_file_error(&refusal);
         return false;
     }

@@ -23,8 +23,7 @@ const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 pub(crate) fn export_script(cx: &mut Workspace, file: &str) {
     let final_state = Fingerprint::of(cx.run.cluster());
     let recording = cx.run.run_so_far();
-    let files = &mut cx.files;
-    let write_result = files.write_script(file, recording, Some(final_state));
+    let write_result = cx.files.write_script(file, recording, Some(final_state));
 
     // If the cluster can't be saved automatically, the script counts as the save of the work.
     if write_result.is_ok() && !cx.files.can_save_last() {

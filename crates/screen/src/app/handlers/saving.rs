@@ -58,8 +58,9 @@ pub(crate) fn save_cluster_as(cx: &mut Workspace, name: &str, overwrite: Overwri
 /// Saves the cluster without a background thread, and reports the result.
 fn save_on_current_thread(cx: &mut Workspace, name: &str, overwrite: Overwrite) {
     let pose = cx.prepare_save();
-    let files = &mut cx.files;
-    let save_result = files.write_named_save(cx.run.world_mut(), pose, name, overwrite);
+    let save_result = cx
+        .files
+        .write_named_save(cx.run.world_mut(), pose, name, overwrite);
 
     if save_result.is_ok() {
         close_save_dialog(cx);

@@ -1,6 +1,6 @@
 //! Replaces the cluster on the screen, and begins its activity.
 //!
-//! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` resolves
+//! The command line, a link and the palette only build an `Opening`. `ScreenFiles` resolves
 //! it to a cluster. `Navigator::open` then saves the user's work, changes the `UserActivity`, and
 //! reports the new address to the web page. A new kind of exercise needs a variant in both enums.
 
@@ -260,14 +260,13 @@ impl Navigator {
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
     pub(crate) fn begin_free_play_or_task(&mut self, cx: &mut Workspace, pose: Option<Pose>) {
-        let files = &mut cx.files;
-        let is_task =
-            files.task_end_time().is_some() || files.grade_for_task_panel(cx.run.run_so_far()).is_some();
+        let is_task = cx.files.task_end_time().is_some()
+            || cx.files.grade_for_task_panel(cx.run.run_so_far()).is_some();
         if is_task {
             self.activity = UserActivity::Task(Box::default());
         }
 
-        cx.pending_run_replay.run = files.take_run_to_repeat();
+        cx.pending_run_replay.run = cx.files.take_run_to_repeat();
         reachability::warn_if_start_is_unreachable(cx);
         recovery::begin_recovering_past(cx, &mut self.activity, pose.unwrap_or_default());
         refresh::refresh_view_and_notes(cx, &mut self.activity);

@@ -119,8 +119,7 @@ fn initial_state_of_run(cx: &mut Workspace) -> Result<Save, String> {
     // A run without a past is still in its initial state.
     let Some(past) = past else { return Ok(save) };
 
-    let files = &mut cx.files;
-    let mut initial_world = files.create_cluster_at_start_of_past(&past)?.into();
-    let initial_run = files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
+    let mut initial_world = cx.files.create_cluster_at_start_of_past(&past)?.into();
+    let initial_run = cx.files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
     Ok(initial_run.save)
 }

@@ -178,10 +178,9 @@ fn should_open_save_on_confirm(cx: &mut Workspace, selected_row: usize) -> bool 
         return false;
     }
     let name = dialog.filter.value().trim();
-    let files = &mut cx.files;
-    files.load_lecture(name).is_some()
-        || files.load_markdown_text(name).is_some()
-        || files.peek_save(name).is_ok()
+    cx.files.load_lecture(name).is_some()
+        || cx.files.load_markdown_text(name).is_some()
+        || cx.files.peek_save(name).is_ok()
 }
 
 /// Follows the link of the selected result. A link to a command only types it into the palette.

@@ -10,7 +10,7 @@ use raft_consensus::types::{
     WriteSequence,
 };
 use raft_consensus::{Event, Log, Persistent, RoleName, State};
-use raft_server::machine::{Execution, StateMachine};
+use raft_server::machine::Execution;
 use raft_server::node::{Applied, ClientAnswer};
 
 use super::super::program::WrongStep;
