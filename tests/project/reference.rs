@@ -403,7 +403,8 @@ fn limits_page_is_current() {
     let topics = [
         (
             "Saves",
-            "crates/files/src/save.rs crates/simulator/src/playground/world/start.rs crates/screen/src/cluster/session/past.rs",
+            "crates/files/src/save.rs crates/simulator/src/playground/world/start.rs \
+             crates/screen/src/cluster/session/recovery.rs",
         ),
         (
             "Automatic saves",
