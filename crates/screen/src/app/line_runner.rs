@@ -1,8 +1,8 @@
 //! Executes the typed lines of the `--repl` prompt and of `--do`, where no frames advance time.
 //!
-//! Time runs between the lines as it does in a script, so the same lines produce the same run. The rules for
-//! that are shared, in [`raft_play_files::rehearsal`]. But a typed line acts at once on the shown cluster, and can
-//! undo or open a file, whereas a script is first rehearsed whole, so that its mistakes are reported before it runs.
+//! Time runs between the lines as it does in a script, so the same lines produce the same run. Both use
+//! the rules of [`raft_play_files::rehearsal`]. But a typed line acts at once on the shown cluster, and can
+//! undo or open a file, whereas a script is first rehearsed whole, to report its mistakes before it runs.
 
 use std::time::Duration;
 

@@ -37,7 +37,7 @@ pub(super) enum Necessity {
     Harmless,
 }
 
-/// What replays have found out about commands, by the indices of their lines.
+/// The results of replays for commands, by the indices of their lines.
 #[derive(Default)]
 pub(super) struct ReplayFindings {
     necessities: BTreeMap<usize, Necessity>,

@@ -226,7 +226,8 @@ impl ScreenFiles {
         !self.shows_real_cluster() && self.store.load_automatic(LAST).is_some()
     }
 
-    /// Replaces the save named `last`. Only a screen without [`Slots`](crate::store::history::Slots) needs this.
+    /// Replaces the save named `last`. Only a screen without
+    /// [`Slots`](crate::store::history::Slots) needs this.
     pub(crate) fn save_last(&mut self, world: &mut ClusterBackend, pose: Pose) -> Result<PathBuf, FileError> {
         // A real cluster keeps running without the screen.
         let Some(world) = world.as_simulated() else {
@@ -245,7 +246,8 @@ impl ScreenFiles {
         self.store_as_last_keeping_other_work(&run)
     }
 
-    /// Writes the save named `previous`. Only a screen without [`Slots`](crate::store::history::Slots) needs this.
+    /// Writes the save named `previous`. Only a screen without
+    /// [`Slots`](crate::store::history::Slots) needs this.
     pub(crate) fn save_previous(&mut self, run: &SavedRun) -> Result<(), FileError> {
         if self.shows_real_cluster() {
             return Err(UnsupportedError::Writing.into());
