@@ -102,7 +102,7 @@ use self::scalar::neutralised;
 use self::script::Script;
 pub use self::template::Template;
 pub use self::text::TextError;
-use self::validate::validate_and_build_save;
+use self::validate::{check_machine_name, validate_and_build_save};
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::SceneNote;
 pub use crate::notation::{ron_options, scalar, seconds};
@@ -171,6 +171,9 @@ impl SavedRun {
         vtable: &'static MachineVtable,
     ) -> Result<Self, SaveError> {
         let mut file = parse_save_file(text, name)?;
+
+        // A mistake in the past comes with the advice to delete it, which would not help here.
+        check_machine_name(&file, name, vtable)?;
         let (past, pose) = take_and_validate_past(&mut file, text, name, vtable)?.unzip();
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
 

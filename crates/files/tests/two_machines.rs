@@ -59,6 +59,7 @@ fn a_save_is_read_only_for_its_state_machine() {
         .unwrap_err()
         .to_string();
     assert!(error.contains("belongs to the state machine"), "{error}");
+    assert!(!error.contains("Delete"), "{error}");
     let error = SavedRun::parse(&key_value, "usual", *SUM)
         .unwrap_err()
         .to_string();

@@ -254,6 +254,9 @@ pub(crate) fn run_wait_command(
             ));
         }
         WaitOutcome::Unmet(error) => cx.show_error(error.to_string()),
+        WaitOutcome::UnmetInTask { end, instead } => cx.show_error(format!(
+            "This does not happen before the task ends at {end} s. Instead, {instead}"
+        )),
     }
 }
 

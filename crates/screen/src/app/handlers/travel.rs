@@ -225,13 +225,14 @@ pub(crate) fn go_to_time(cx: &mut Workspace, time: VirtualTime) {
     }
 }
 
-/// Shows e.g. `The run ends at 2.500 s`, and how to continue unless the run is a recording.
+/// Shows e.g. `The run ends at 2.500 s`, and how to continue if that is possible.
 fn announce_end_of_run(cx: &mut Workspace) {
     let now = cx.run.cluster().now;
     let notice = format!("The run ends at {now} s");
 
     match cx.view.servers {
         Servers::Recorded => cx.show_notice(notice),
+        Servers::Simulated if cx.is_task_over() => cx.show_notice(notice),
         Servers::Simulated | Servers::Live => {
             let run_key = cx.toast_state.key_or_command_for("run");
             cx.show_notice_with_keys(

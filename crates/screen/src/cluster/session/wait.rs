@@ -24,6 +24,13 @@ pub(crate) enum WaitOutcome {
     Stopped,
     /// The wait has reached its limit. The session is back where it was.
     Unmet(RehearsalError),
+    /// The task ends before the condition is met. The session is back where it was.
+    UnmetInTask {
+        /// The end of the task.
+        end: VirtualTime,
+        /// The state of the cluster at that end, in a few words.
+        instead: String,
+    },
 }
 
 /// An `until` or `wait` command that has not ended yet.
@@ -112,7 +119,12 @@ impl TimeRunner<'_> {
 
                 // Go back, because a minute of heartbeats is of no use to the user.
                 self.session.go_to_moment(wait.start);
-                WaitOutcome::Unmet(error)
+                match (error, self.end) {
+                    (RehearsalError::Unmet { instead }, Some(end)) if player.time_limit() == Some(end) => {
+                        WaitOutcome::UnmetInTask { end, instead }
+                    }
+                    (error, _) => WaitOutcome::Unmet(error),
+                }
             }
             PlayerStopReason::Goal
             | PlayerStopReason::Limit

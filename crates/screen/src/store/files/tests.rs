@@ -17,6 +17,7 @@ use crate::state::action::Action;
 use crate::state::opening::Opening;
 use crate::state::overlay::{Overlay, TaskProgress};
 use crate::state::view::Pace;
+use crate::testing::Keyboard;
 
 type Screen = App;
 
@@ -358,6 +359,17 @@ fn time_stops_when_the_task_is_over() {
     app.update(Action::Open(Opening::New(Some(3), None)));
     run_for_seconds(&mut app, 11);
     assert!(app.cluster().now > VirtualTime::from_nanos(10_000_000_000));
+}
+
+#[test]
+fn messages_promise_no_time_after_the_end_of_the_task() {
+    let mut keyboard = Keyboard::from_opening(Opening::Task(TaskText::named("choose-leader").unwrap()));
+    keyboard.run_commands(&["wait 9s", "until 3 leaders"]);
+    let toast = keyboard.toast();
+    assert!(toast.contains("before the task ends at 10.000 s"), "{toast}");
+
+    keyboard.run_commands(&["wait 1s", "go 0", "go 50"]);
+    assert_eq!(keyboard.toast(), "The run ends at 10.000 s");
 }
 
 #[test]
