@@ -65,7 +65,7 @@ pub struct StoredCommandError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandSyntaxError {
     /// The mistake and its position.
-    pub error: SpannedError,
+    pub error: Box<SpannedError>,
     /// The typed line, if the mistake is that no command fits it. The screen can guess its meaning.
     pub unknown_line: Option<String>,
 }
@@ -73,7 +73,7 @@ pub struct CommandSyntaxError {
 impl From<SpannedError> for CommandSyntaxError {
     fn from(error: SpannedError) -> Self {
         Self {
-            error,
+            error: Box::new(error),
             unknown_line: None,
         }
     }
@@ -189,7 +189,7 @@ impl StoredCommand {
                     CommandLookupError::Unknown { .. } | CommandLookupError::WrongArguments { .. }
                 );
                 CommandSyntaxError {
-                    error: build_error_at_offset(error.to_string(), file_text, offset),
+                    error: Box::new(build_error_at_offset(error.to_string(), file_text, offset)),
                     unknown_line: is_unknown.then(|| line.clone()),
                 }
             }),

@@ -455,7 +455,7 @@ impl<'a> Repl<'a> {
         let activity = &mut self.runner.app.navigator.activity;
         let mut has_time_left = cx.run.start_wait_timer();
         while cx.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome = time::advance_session_with_guide(cx, activity, |runner| runner.finish_line());
+            let tick_outcome = time::finish_line_with_guide(cx, activity);
             time::handle_tick_result(cx, activity, tick_outcome);
             travel::announce_new_branch(cx);
         }

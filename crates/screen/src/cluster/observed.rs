@@ -246,6 +246,11 @@ impl Rewind for ObservedWorld {
 }
 
 impl ObservedWorld {
+    /// Asks the real servers to execute a command.
+    #[expect(
+        clippy::needless_pass_by_value,
+        reason = "a simulated world has the same signature"
+    )]
     pub(crate) fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let Some(live) = &mut self.live else {
             return Err(CommandError::Observed(

@@ -141,6 +141,15 @@ pub(crate) fn advance_session_with_guide<T>(
     result
 }
 
+/// Runs to the next line of the story, without frames in between.
+#[expect(
+    clippy::redundant_closure_for_method_calls,
+    reason = "the method's path would fix the lifetime of the runner"
+)]
+pub(crate) fn finish_line_with_guide(cx: &mut Workspace, activity: &mut UserActivity) -> Ticked {
+    advance_session_with_guide(cx, activity, |runner| runner.finish_line())
+}
+
 /// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
 pub(crate) fn handle_tick_result(cx: &mut Workspace, activity: &mut UserActivity, ticked: Ticked) {
     let is_handled_by_activity = activity.handle_tick_result(cx, ticked);
@@ -341,7 +350,7 @@ fn is_at_end_of_recording(cx: &Workspace) -> bool {
 pub(crate) fn go_to_next_line(cx: &mut Workspace, activity: &mut UserActivity) {
     // If the previous step is still running, finish it at once.
     if cx.view.pace == Pace::ToNextLine && cx.run.is_searching() {
-        let ticked = advance_session_with_guide(cx, activity, |runner| runner.finish_line());
+        let ticked = finish_line_with_guide(cx, activity);
         handle_tick_result(cx, activity, ticked);
     }
 

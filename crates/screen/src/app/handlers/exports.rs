@@ -107,7 +107,7 @@ pub(crate) fn export_animation(
         labels: cx.run.story().labels(),
         slide,
     };
-    let write_result = cx.files.write_animation(file, run, shot);
+    let write_result = cx.files.write_animation(file, run, &shot);
 
     let message_prefix = format!("The recording of {from} to {to} is in");
     report_export(cx, write_result, ExportKind::Picture, &message_prefix);

@@ -217,7 +217,7 @@ impl ScreenFiles {
         &mut self,
         name: &str,
         run: RunToReplay<'_>,
-        shot: Shot,
+        shot: &Shot,
     ) -> Result<PathBuf, FileError> {
         if self.shows_real_cluster() {
             return Err(UnsupportedError::Writing.into());
@@ -237,7 +237,7 @@ impl ScreenFiles {
         ));
         session.watch(self.watcher.clone());
 
-        let text = animation::record_animation_with_slide(run.slide, session, &shot, format)
+        let text = animation::record_animation_with_slide(run.slide, session, shot, format)
             .map_err(FileError::Replay)?;
         Ok(self.store.write(&path, &text, Overwrite::Ask)?)
     }

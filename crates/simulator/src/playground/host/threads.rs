@@ -8,16 +8,9 @@ use raft_consensus::types::NodeId;
 
 use super::{HostRequest, HostResponse, HostedNode, NodeHost};
 
+#[derive(Default)]
 pub(super) struct ThreadHost {
     workers: BTreeMap<NodeId, NodeThread>,
-}
-
-impl Default for ThreadHost {
-    fn default() -> Self {
-        Self {
-            workers: BTreeMap::new(),
-        }
-    }
 }
 
 /// The world's handle to a node's thread.
