@@ -63,7 +63,7 @@ pub enum Ticked {
     Violation,
     /// The condition of [`RewindableCluster::aim_at`] is met.
     Goal,
-    /// The time of [`TimeRunner::ending_at`] is reached.
+    /// The end of the runner, such as that of a task, is reached.
     End,
 }
 

@@ -22,7 +22,7 @@ use super::{AnswerVerdict, FrozenNodeEvent, Simulation};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Calls {
     /// Contents of the most advanced state machine when recording began, as returned by
-    /// [`Inspect::contents`].
+    /// [`Inspect::contents`](raft_server::machine::Inspect::contents).
     pub contents: Arc<[(String, String)]>,
     /// Uncommitted commands when recording began. Each can still take effect at most once.
     pub earlier: Vec<Bytes>,
